@@ -238,8 +238,8 @@ void LiveEffects::AskMember(const Job& job, const rollout::ReadContainer& read,
 }
 
 void LiveEffects::ReadLog(const Job& job, const rollout::ReadLog& read) {
-  agents_.TailLog(read.host, read.project, read.service, read.lines, kLogTimeout,
-                  [this, job](StatusOr<fleet::LogChunk> chunk) {
+  agents_.TailLog(read.host, read.project, read.service, read.lines, /*last_start=*/true,
+                  kLogTimeout, [this, job](StatusOr<fleet::LogChunk> chunk) {
                     rollout::LogSeen seen;
                     seen.id = job.id;
                     if (chunk.ok()) {

@@ -143,8 +143,9 @@ class Agents {
     done(Unimplemented("these agents start no trials"));
   }
 
+  // `last_start`: only the lines since somebody last started the container.
   virtual void TailLog(const std::string& host, const std::string& project,
-                       const std::string& service, int lines, Millis timeout,
+                       const std::string& service, int lines, bool last_start, Millis timeout,
                        std::function<void(StatusOr<LogChunk>)> done) = 0;
 
   // Follows a log until `sink` returns false or the agent ends it; then `done` is called once.

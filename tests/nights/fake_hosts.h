@@ -37,8 +37,8 @@ class FakeHosts final : public fleet::Agents, public fleet::Leftovers {
   void Acknowledge(const std::string& /*host*/, const OperationId& /*id*/,
                    uint64_t /*sequence*/) override {}
   void TailLog(const std::string& /*host*/, const std::string& /*project*/,
-               const std::string& /*service*/, int /*lines*/, Millis /*timeout*/,
-               Done<fleet::LogChunk> done) override {
+               const std::string& /*service*/, int /*lines*/, bool /*last_start*/,
+               Millis /*timeout*/, Done<fleet::LogChunk> done) override {
     done(fleet::LogChunk());
   }
   void FollowLog(const std::string& /*host*/, const std::string& /*project*/,

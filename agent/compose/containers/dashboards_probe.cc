@@ -15,7 +15,6 @@
 namespace drover::agent {
 namespace {
 
-constexpr Millis kProbeTimeout{5'000};
 constexpr size_t kLongestProbeAnswer = size_t{1} << 20;
 constexpr size_t kMostBasePaths = 4;
 constexpr char kBasePathSetting[] = "server.basePath";

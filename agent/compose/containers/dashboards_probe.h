@@ -7,8 +7,11 @@
 #include <vector>
 
 #include "agent/docker/engine.h"
+#include "common/base/time.h"
 
 namespace drover::agent {
+
+inline constexpr Millis kProbeTimeout{5'000};  // of each request
 
 // The values of server.basePath in the container's command lines, environment and configuration
 // files, in that order. `proc` is the host's /proc.

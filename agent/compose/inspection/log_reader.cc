@@ -49,8 +49,14 @@ StatusOr<v1::LogTail> LogReader::ReadLogTail(const v1::TailLog& query) {
   const uint32_t wanted = query.lines() == 0 ? limit : std::min(query.lines(), limit);
   std::string bytes;
   bool cut = false;
+  // Older Engines note the time after the process has begun. The runs of a restart policy belong
+  // to one start.
+  constexpr Millis kNotedLate{500};
+  const bool is_limited =
+      query.last_start() && container.restart_count == 0 && container.started_at != Time{};
+  const Time since = is_limited ? container.started_at - kNotedLate : Time{};
   // One line more than wanted tells whether there are older ones.
-  DROVER_RETURN_IF_ERROR(parts_.engine->ReadLog(container, wanted + 1, /*follow=*/false, Time{},
+  DROVER_RETURN_IF_ERROR(parts_.engine->ReadLog(container, wanted + 1, /*follow=*/false, since,
                                                 {steady_clock::now() + kLogTimeout},
                                                 [&bytes, &cut](const std::string& piece) {
                                                   bytes += piece;

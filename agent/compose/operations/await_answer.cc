@@ -14,6 +14,14 @@ namespace {
 constexpr Millis kAnswerPoll{500};
 // A port that is open and gives no answer so often may require a client certificate.
 constexpr int kMostFailedRequests = 4;
+// The Engine reports a container as running for a while after its process has ended. Only after so
+// many tries is the process taken to be hidden from the agent.
+constexpr int kMostUnseenProcesses = 10;
+
+// A server that refuses the client does so at once. One that is silent is not ready.
+bool HasTimedOut(SteadyTime asked_at) {
+  return std::chrono::steady_clock::now() - asked_at >= kProbeTimeout;
+}
 
 }  // namespace
 
@@ -35,21 +43,27 @@ StatusOr<v1::OperationEnd> AwaitAnswer(const Job& job, Engine* engine, ProjectCa
       std::min(job.deadline, std::chrono::steady_clock::now() + ToMillis(verb.timeout()));
   v1::OperationEnd end = Succeeded();
   v1::AwaitAnswerResult& result = *end.mutable_await_answer();
-  for (int failures = 0; std::chrono::steady_clock::now() < until;
+  bool was_seen = false;
+  for (int failures = 0, unseen = 0; std::chrono::steady_clock::now() < until;
        std::this_thread::sleep_for(kAnswerPoll)) {
     if (job.stop.canceled) return Aborted("The wait was canceled");
     DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, engine->InspectContainer(first.id));
     if (container.state != "running" || container.started_at != first.started_at) break;
-    DROVER_ASSIGN_OR_RETURN(const std::set<uint32_t> ports, ListeningPorts(proc, container));
-    if (ports.empty()) continue;
-    const uint32_t port = ports.contains(verb.port()) ? verb.port() : *ports.begin();
+    const StatusOr<std::set<uint32_t>> ports = ListeningPorts(proc, container);
+    was_seen = was_seen || ports.ok();
+    if (!was_seen && ++unseen >= kMostUnseenProcesses)
+      return FailedPrecondition(Message(ports.status()));
+    if (!ports.ok() || ports->empty()) continue;
+    const uint32_t port = ports->contains(verb.port()) ? verb.port() : *ports->begin();
+    const SteadyTime asked_at = std::chrono::steady_clock::now();
     const StatusOr<ProbeResult> answer = ProbeDashboards(
         address, static_cast<uint16_t>(port), verb.path(), FindBasePaths(proc, container));
     if (answer.ok()) {
       result.set_path(answer->path);
       result.set_status_code(static_cast<uint32_t>(answer->status_code));
       if (answer->status_code < 500) break;
-    } else if (result.status_code() == 0 && ++failures >= kMostFailedRequests) {
+    } else if (result.status_code() == 0 && !HasTimedOut(asked_at) &&
+               ++failures >= kMostFailedRequests) {
       return FailedPrecondition("it listens on port " + std::to_string(port) +
                                 ", but answers neither HTTP nor HTTPS there");
     }

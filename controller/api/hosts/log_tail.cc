@@ -144,8 +144,8 @@ StatusOr<std::unique_ptr<jobs::Source<pb::TailLogResponse>>> MakeLogTail(
         },
         ended);
   } else {
-    agents.TailLog(host, request.project(), request.service(), lines, rpc::kUnaryTimeout,
-                   [waiting, ended](const StatusOr<fleet::LogChunk>& chunk) {
+    agents.TailLog(host, request.project(), request.service(), lines, /*last_start=*/false,
+                   rpc::kUnaryTimeout, [waiting, ended](const StatusOr<fleet::LogChunk>& chunk) {
                      if (chunk.ok()) waiting->Add(*chunk);
                      ended(chunk.status());
                    });

@@ -107,7 +107,8 @@ class Gateway final : public Agents,
   void CheckAction(const std::string& host, const std::string& action, Millis timeout,
                    const std::function<void(StatusOr<rollout::ActionNeed>)>& done) override;
   void TailLog(const std::string& host, const std::string& project, const std::string& service,
-               int lines, Millis timeout, std::function<void(StatusOr<LogChunk>)> done) override;
+               int lines, bool last_start, Millis timeout,
+               std::function<void(StatusOr<LogChunk>)> done) override;
   void FollowLog(const std::string& host, const std::string& project, const std::string& service,
                  int lines, std::function<bool(const LogChunk&)> sink,
                  std::function<void(Status)> done) override;

@@ -194,9 +194,11 @@ void Gateway::TryStart(const std::string& host, const std::string& project,
 }
 
 void Gateway::TailLog(const std::string& host, const std::string& project,
-                      const std::string& service, int lines, Millis timeout,
+                      const std::string& service, int lines, bool last_start, Millis timeout,
                       std::function<void(StatusOr<LogChunk>)> done) {
-  Ask(host, LogQuery(project, service, lines, false), timeout,
+  agent::v1::Query query = LogQuery(project, service, lines, false);
+  query.mutable_tail_log()->set_last_start(last_start);
+  Ask(host, std::move(query), timeout,
       [host, done = std::move(done)](StatusOr<agent::v1::QueryResult> result) {
         if (!result.ok()) return done(result.status());
         if (!result->has_log_tail()) {

@@ -14,6 +14,8 @@ namespace {
 constexpr Millis kCompanionEditLimit{120'000};
 constexpr Millis kCompanionUpLimit{300'000};
 constexpr Millis kCompanionRetry{1'000};
+// An Engine may report a container as running for a moment after its process has ended.
+constexpr Millis kUnaskedCompanionRuns{5'000};
 constexpr int kDashboardsPort = 5601;
 constexpr char kDashboardsStatus[] = "/api/status";
 
@@ -72,11 +74,19 @@ void AdvanceCompanion(Engine& e, const std::vector<int>& open, int i) {
                     ? std::nullopt
                     : std::optional<Time>(e.ProgressSince(i) + e.rules().join_timeout),
                 {WaitKind::kContainerHealthy});
-      ReadLastReport(e, i, "container");
+      // A report may be from before this start, or from before an exit.
+      InspectNode(e, i);
       return;
     default:
       return;
   }
+}
+
+// This agent cannot send the request to this container, however often it tries.
+bool IsNeverPossible(const OperationEnd& end) {
+  return end.error == OperationErrorCode::kInvalidProject ||
+         end.error == OperationErrorCode::kPolicyDenied ||
+         end.error == OperationErrorCode::kUnsupportedVerb;
 }
 
 // The line stops: what runs comes to its end, then it pauses.
@@ -171,12 +181,15 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
 // With the Security plugin, Dashboards asks for a login once it is ready, and answers 503 before.
 void OnCompanionAnswered(Engine& e, int i, const OperationEnd& end) {
   MemberState& m = e.member(i);
-  if (IsPassing(end) && ++m.attempts < kMaxAttempts) return;
   const int status = end.status_code;
   const std::string answer = "GET " + (end.path.empty() ? kDashboardsStatus : end.path) + ": " +
                              (status == 0 ? "no answer" : "HTTP " + std::to_string(status));
-  if (end.state != OperationState::kSucceeded) {
+  if (IsNeverPossible(end)) {
     m.start_check = {Verdict::kNotChecked, end.message};
+    e.RetryLater(i, kUnaskedCompanionRuns);
+  } else if (end.state != OperationState::kSucceeded) {
+    if (++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
+    FailMember(e, i, "could not be asked whether it is ready: " + end.message, answer);
   } else if (status == 0 || status >= 500) {
     FailMember(e, i, "did not become ready", answer);
   } else {

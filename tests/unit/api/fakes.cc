@@ -203,7 +203,7 @@ void FakeAgents::InspectProject(const std::string& host, const std::string& proj
 }
 
 void FakeAgents::TailLog(const std::string&, const std::string&, const std::string&, int lines,
-                         Millis, std::function<void(StatusOr<fleet::LogChunk>)> done) {
+                         bool, Millis, std::function<void(StatusOr<fleet::LogChunk>)> done) {
   fleet::LogChunk chunk;
   const size_t count = std::min(log.size(), static_cast<size_t>(lines));
   chunk.lines.assign(log.end() - static_cast<long>(count), log.end());

@@ -137,7 +137,7 @@ class FakeAgents final : public fleet::Agents {
                       const fleet::ProjectQuestion& question, Millis timeout,
                       std::function<void(StatusOr<rollout::ProjectView>)> done) override;
   void TailLog(const std::string& host, const std::string& project, const std::string& service,
-               int lines, Millis timeout,
+               int lines, bool last_start, Millis timeout,
                std::function<void(StatusOr<fleet::LogChunk>)> done) override;
   void FollowLog(const std::string& host, const std::string& project, const std::string& service,
                  int lines, std::function<bool(const fleet::LogChunk&)> sink,

@@ -22,7 +22,7 @@ class SilentHosts : public fleet::Agents {
                       std::function<void(StatusOr<rollout::ProjectView>)> done) override {
     done(Unavailable("fake"));
   }
-  void TailLog(const std::string&, const std::string&, const std::string&, int, Millis,
+  void TailLog(const std::string&, const std::string&, const std::string&, int, bool, Millis,
                std::function<void(StatusOr<fleet::LogChunk>)> done) override {
     done(Unavailable("fake"));
   }

@@ -151,7 +151,7 @@ TEST_F(QueryTest, WithoutAConnectionAndWhenItEndsTheyFail) {
 TEST_F(QueryTest, TailLogIsBoundedAndMarksWhatWasLeftOut) {
   const auto agent = ConnectHost("h1");
   Box<LogChunk> chunks;
-  gateway_->TailLog("h1", "search", "os", 1'000'000, kLong,
+  gateway_->TailLog("h1", "search", "os", 1'000'000, false, kLong,
                     [&chunks](StatusOr<LogChunk> chunk) { chunks.Put(*std::move(chunk)); });
   const pb::Query query = agent->Read().query();
   EXPECT_EQ(query.tail_log().lines(), 1000u);

@@ -115,6 +115,59 @@ TEST(CompanionsTest, OneWithAnotherImageAtTheEndFailsTheRollout) {
   EXPECT_THAT(h.rollout().reason, HasSubstr("dash@h2 runs registry.test:5000/dashboards:2.17.1"));
 }
 
+Harness AskingForItsStatus() {
+  Plan plan = PlanOf();
+  for (PlannedMember& companion : plan.companions) companion.checks_start = true;
+  return {plan, WorldWithCompanions()};
+}
+
+// An older agent takes a process that has just ended for one that it cannot see.
+TEST(CompanionsTest, OneThatExitsWhileItIsAskedPausesTheRollout) {
+  for (const auto code : {OperationErrorCode::kInvalidProject, OperationErrorCode::kInternal}) {
+    Harness h = AskingForItsStatus();
+    std::optional<Time> ended_at;
+    h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
+      if (ended_at && h.now() > *ended_at + Millis(1'000))
+        h.companions.at("dash@h1").container->state = "exited";
+      if (!Orders<AwaitAnswer>(action)) return std::nullopt;
+      ended_at = h.now();
+      return Fails(action, code, "the agent does not see its processes");
+    };
+    h.Ask(Request::kStart);
+    h.Run();
+    EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+    EXPECT_THAT(h.rollout().reason, HasSubstr("dash@h1: its container exited"));
+  }
+}
+
+TEST(CompanionsTest, OnlyARequestThatCanNeverBeSentIsNotChecked) {
+  for (const auto code : {OperationErrorCode::kInvalidProject, OperationErrorCode::kEngineDown}) {
+    Harness h = AskingForItsStatus();
+    h.override = [code](const Outstanding& action) -> std::optional<EventBody> {
+      if (!Orders<AwaitAnswer>(action)) return std::nullopt;
+      return Fails(action, code, "no way to it");
+    };
+    h.Ask(Request::kStart);
+    h.Run();
+    EXPECT_EQ(h.rollout().phase,
+              code == OperationErrorCode::kEngineDown ? Phase::kPaused : Phase::kSucceeded);
+  }
+}
+
+TEST(CompanionsTest, AReportFromBeforeItsStartIsNoCrash) {
+  Harness h = AskingForItsStatus();
+  h.override = [&h](const Outstanding& action) -> std::optional<EventBody> {
+    const auto* read = std::get_if<ReadContainer>(&action.action);
+    if (read == nullptr || read->service != "dash" || read->fresh) return std::nullopt;
+    ContainerView reported = *h.companions.at("dash@" + read->host).container;
+    reported.state = "exited";
+    return ContainerSeen{action.id, true, reported};
+  };
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+}
+
 bool AnyCompanionTouched(const Rollout& rollout) {
   for (const MemberState& m : rollout.companions) {
     if (m.step != MemberStep::kPending) return true;

@@ -30,7 +30,7 @@ class FakeEngine final : public Engine {
   std::vector<EngineEvent> coming_events;
   std::map<std::string, std::vector<ContainerProcess>> processes;  // by container id
   std::string log;
-  std::string earlier_log;  // from before the container's last start
+  std::string earlier_log;  // from a second or more before the container's last start
   Status log_result;
   int logs_read = 0;
   std::string version = "20.10.24";
@@ -320,7 +320,7 @@ class FakeEngine final : public Engine {
                  const CallLimits&, const std::function<bool(const std::string&)>& sink) override {
     ++logs_read;
     if (!log_result.ok()) return log_result;
-    const std::string text = since < container.started_at ? earlier_log + log : log;
+    const std::string text = since < container.started_at - Millis(1'000) ? earlier_log + log : log;
     size_t begin = text.size();
     for (uint32_t i = 0; i < lines && begin > 0; ++i) {
       const size_t at = text.rfind('\n', begin - 2);

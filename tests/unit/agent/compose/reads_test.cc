@@ -203,6 +203,17 @@ TEST_F(Reads, TailsALog) {
   EXPECT_EQ(verbs_->Answer(query).error().code(), v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE);
 }
 
+TEST_F(Reads, TailsTheLogOfTheLastStart) {
+  engine_.earlier_log = "FATAL\n";
+  engine_.log = "starting\n";
+  v1::Query query;
+  query.mutable_tail_log()->set_project("lab");
+  query.mutable_tail_log()->set_service("os1");
+  EXPECT_THAT(verbs_->Answer(query).log_tail().lines(), testing::ElementsAre("FATAL", "starting"));
+  query.mutable_tail_log()->set_last_start(true);
+  EXPECT_THAT(verbs_->Answer(query).log_tail().lines(), testing::ElementsAre("starting"));
+}
+
 TEST_F(Reads, FollowsUntilTheReaderHasEnough) {
   engine_.log = "one\n";
   v1::TailLog request;
