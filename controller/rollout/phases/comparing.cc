@@ -24,16 +24,24 @@ void AppendAll(const std::vector<std::string>& more, std::vector<std::string>* a
   all->insert(all->end(), more.begin(), more.end());
 }
 
-// Takes the indexes that were deleted on request out of `missing`. A rollback deletes indexes
-// itself, to restore them.
+// On request, since `before`. A rollback deletes indexes itself, to restore them.
+bool WasDeleted(const Rollout& rollout, const World& world, const Inventory& before,
+                const std::string& index) {
+  const auto deleted = world.contents.deleted_indices.find(index);
+  return deleted != world.contents.deleted_indices.end() && deleted->second >= before.at &&
+         !ReplacedAllData(rollout);
+}
+
+// Takes those indexes out of `missing`.
 std::vector<std::string> TakeDeleted(const Rollout& rollout, const World& world,
                                      const Inventory& before, std::vector<std::string>* missing) {
   std::vector<std::string> deleted;
   const auto indices = before.sections.find(kIndexSection);
-  if (ReplacedAllData(rollout) || indices == before.sections.end()) return deleted;
+  if (indices == before.sections.end()) return deleted;
   for (const auto& [name, at] : world.contents.deleted_indices) {
     const std::string object = IndexObject(name);
-    if (at < before.at || !indices->second.objects.contains(object)) continue;
+    if (!WasDeleted(rollout, world, before, name) || !indices->second.objects.contains(object))
+      continue;
     deleted.push_back(std::erase(*missing, object) > 0 ? object : object + " (and created again)");
   }
   return deleted;
@@ -59,6 +67,12 @@ void RecordInventory(Engine& e, const World& world) {
   e.r().inventory = std::make_shared<const Inventory>(
       adopted ? TakeInventory(e.plan().spec, WithSettingsBefore(world, *adopted))
               : TakeInventory(e.plan().spec, world));
+}
+
+bool IsNewIndex(const Inventory& inventory, const std::string& index) {
+  const auto section = inventory.sections.find(kIndexSection);
+  return section != inventory.sections.end() && section->second.error.empty() &&
+         !section->second.objects.contains(IndexObject(index));
 }
 
 bool RenewsInventory(const Engine& e) {
@@ -181,17 +195,21 @@ void SummarizeDocuments(Engine& e, const std::map<std::string, uint64_t>& counts
 }
 
 std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
-  std::map<std::string, uint64_t> before = ExpectedInventory(e.r()).documents;
+  const Inventory expected = ExpectedInventory(e.r());
+  std::map<std::string, uint64_t> before = expected.documents;
   std::map<std::string, uint64_t> now = world.contents.documents;
   if (before.empty()) before = e.plan().documents;
   const bool counted_before = !before.empty();
   std::vector<std::string> uncounted, lines;
+  std::erase_if(before,
+                [&](const auto& one) { return WasDeleted(e.r(), world, expected, one.first); });
   const std::vector<std::string> red = RedIndexes(world.cluster);  // their counts are partial
   for (const IndexView& index : world.cluster.indices) {
     if (index.docs) now.emplace(index.name, *index.docs);
     const bool counted =
         counted_before && now.contains(index.name) && !std::ranges::binary_search(red, index.name);
-    if (index.open && !counted) uncounted.push_back(index.name);
+    if (index.open && !counted && !IsNewIndex(expected, index.name))
+      uncounted.push_back(index.name);
     if (!index.open || !counted) before.erase(index.name);
   }
   if (!uncounted.empty()) {

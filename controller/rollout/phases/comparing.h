@@ -37,6 +37,9 @@ void TakeRepositoriesOfAttempts(const std::vector<Rollout>& newest, Rollout* upg
 // Sums up the indexes of users, which they can check: not those that OpenSearch writes itself.
 void SummarizeDocuments(Engine& e, const std::map<std::string, uint64_t>& counts);
 
+// False if the inventory has no list of indexes.
+bool IsNewIndex(const Inventory& inventory, const std::string& index);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PHASES_COMPARING_H_

@@ -6,18 +6,16 @@
 
 #include "common/base/words.h"
 #include "controller/rollout/checks/allocation_filters.h"
+#include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
 namespace {
 
 bool ClientsCreateIndexes(const Engine& e, const ClusterObservation& cluster) {
-  if (!e.r().inventory) return false;
-  const auto section = e.r().inventory->sections.find(kIndexSection);
-  if (section == e.r().inventory->sections.end() || !section->second.error.empty()) return false;
-  return std::ranges::any_of(cluster.indices, [&section](const IndexView& index) {
-    return IsUserIndex(index.name) && !section->second.objects.contains(IndexObject(index.name));
-  });
+  return e.r().inventory && std::ranges::any_of(cluster.indices, [&e](const IndexView& index) {
+           return IsUserIndex(index.name) && IsNewIndex(*e.r().inventory, index.name);
+         });
 }
 
 // They stay as the owner has set them.

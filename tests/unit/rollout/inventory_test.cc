@@ -81,6 +81,16 @@ TEST(InventoryTest, AnIndexThatAClientDeletedIsNotMissing) {
               AllOf(HasSubstr("deleted by clients: index archive"), Not(HasSubstr("missing"))));
 }
 
+TEST(InventoryTest, TheDocumentsOfADeletedIndexAreNotCompared) {
+  Harness h = InUse();
+  h.world.cluster.indices.erase(h.world.cluster.indices.begin());
+  h.world.cluster.shards.clear();
+  h.world.contents.documents.erase("logs");
+  h.world.contents.deleted_indices["logs"] = h.now();
+  EXPECT_THAT(OutcomeOf(h), AllOf(HasSubstr("deleted by clients: index logs"),
+                                  Not(HasSubstr("check whether clients"))));
+}
+
 TEST(InventoryTest, Issue32AnIndexThatWasCreatedAgainIsNotAsBefore) {
   Harness h = InUse();
   h.world.contents.deleted_indices["archive"] = h.now();
