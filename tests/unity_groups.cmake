@@ -15,7 +15,7 @@ drover_unity_group(drover_simulation campaigns/coordinator campaigns/gates campa
 drover_unity_group(drover_simulation scenario sim_controller sim_file sim_hooks sim_network sim_reach sim_rest sim_snapshots
   sim_boot sim_volumes sim_images sim_world simulation world_faults)
 drover_unity_group(drover_simulation standbys/database standbys/group standbys/machine standbys/machine_lease standbys/setup
-  run_standbys campaigns/controller_terms run_owner)
+  run_standbys campaigns/controller_terms run_owner run_clients sim_clients)
 drover_unity_group(drover_simulation_test campaigns_test crash_points_test external_files_test found_test hooks_test late_stop_test
   owner_test promises_test standbys_test)
 drover_unity_group(common_base_test base/files_test base/selector_test base/status_test base/time_test base/time_zone_test
@@ -57,6 +57,7 @@ drover_unity_group(drover_rollout_test checks/p38_s3_encryption_test checks/p47_
   wanted_image_test)
 drover_unity_group(drover_rollout_test checks/p9_index_version_test drain_test state_samples)
 drover_unity_group(drover_rollout_test evidence_test interrupting_test membership_test)
+drover_unity_group(drover_rollout_test goals_test repeated_checks_test)
 drover_unity_group(drover_campaign_test asking_test campaign_world followers_test gates_test property_test step_test)
 drover_unity_group(cluster_file_test cluster_file_test labels_test writer_test)
 drover_unity_group(cluster_file_test endpoints_test service_file_test windows_test)

@@ -245,6 +245,12 @@ void Promises::OnCompanionStops() {
   }
 }
 
+void Promises::OnIndexCreated(bool can_protect) {
+  constexpr Millis kLookArrives{1'000};
+  first_index_at_ = first_index_at_.value_or(schedule_.now());
+  if (!can_protect || *first_index_at_ + kLookArrives > flushed_at_) OnDisturbance();
+}
+
 void Promises::BeforeStop() {
   dead_before_ = cluster_.DeadShards();
   manager_before_ = cluster_.HasManager();
@@ -269,6 +275,12 @@ void Promises::AfterStop(const OperationId& id) {
                 std::to_string(static_cast<int>(shard.state)) + shard.node_id;
     }
     Violated("3: " + id.str() + " took the last started copy of a shard; copies now:" + copies);
+  }
+  const bool was_seen =
+      cluster_.work && it != observed_before_.end() && cluster_.work->since < it->second;
+  if (was_seen && stops_of_the_roll_.contains(id) &&
+      !Exempt(Exemption::kOrderTwoControllers, two_controllers_)) {
+    Violated("3: " + id.str() + " interrupted the work of a client");
   }
   // An election after the manager itself has stopped is no loss of the quorum.
   int voters = 0, live = 0;

@@ -40,6 +40,10 @@ class Promises {
   // the order of backups and starts.
   void OnStartByHand() { started_by_hand_ = true; }
   void OnDisturbance() { disturbed_at_ = schedule_.now(); }
+  // A client creates an index. After the last observation before a stop, that is a disturbance,
+  // unless the rollout `can_protect` it and had seen an earlier one before it restricted
+  // allocation.
+  void OnIndexCreated(bool can_protect);
   // A controller reads the whole cluster.
   void OnObserved() { observed_at_ = schedule_.now(); }
   // The answer reaches the controller. A look that timed out tells it nothing.
@@ -138,7 +142,7 @@ class Promises {
   std::map<int, Outages> host_outages_;
   Time restoring_since_{};
   std::optional<FirstStop> first_stop_;
-  std::optional<Time> disturbed_at_;
+  std::optional<Time> disturbed_at_, first_index_at_;
   Time observed_at_{}, flushed_at_{}, manager_seen_at_{};
   std::string elected_;  // at the newest look
   std::map<OperationId, int> acted_;

@@ -102,6 +102,11 @@ class Simulation {
   void CheckCompanion(const SimHost& host, const std::string& outcome);
   void CheckEnd();
 
+  // run_clients.cc
+  void ClientsAct();
+  void ClientCreates(const std::string& index, int replicas);
+  void ClientHoldsUpStops(int way);
+
   // run_repair.cc
   void PlanRepair();
   void CheckRepair();
@@ -186,7 +191,8 @@ class Simulation {
   std::vector<Replicated> replicated_;  // states that a failover may go back to
   std::shared_ptr<const rollout::Plan> plan_;
   bool calm_ = false, judged_ = false, outlived_ = false;
-  int owner_moves_ = 0;
+  int owner_moves_ = 0, rollovers_ = 0;
+  Time clients_rest_until_{};
   int resumes_ = 0, looks_stuck_ = 0, looks_leaderless_ = 0;
   Outcome outcome_;
 };

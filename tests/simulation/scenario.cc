@@ -332,6 +332,8 @@ Scenario MakeScenario(uint64_t seed) {
   ChooseRevertOrRepair(&scenario);
   if (scenario.restart && !scenario.restart_one && !scenario.same_version && seed % 5 == 0)
     scenario.full_stop = true;
+  scenario.clients =
+      seed % 3 == 1 && scenario.undo == 0 && !scenario.Repairs() && !scenario.full_stop;
   return scenario;
 }
 

@@ -137,6 +137,7 @@ struct Scenario {
   // The first stop comes kLongWait after the start: in a maintenance window, or after an approval.
   bool waits_for_window = false, waits_for_approval = false;
   bool creates_indexes = false;  // see SimCluster
+  bool clients = false;          // they change indexes and start work (run_clients.cc)
   bool watches = false;          // rules.min_healthy_time is set
   bool hooks = false;            // kSimHooks
   // Clients write, and during pauses the owner starts and stops containers by hand (run_owner.cc).

@@ -46,6 +46,7 @@ std::vector<Field> FieldsOf(Scenario& s) {
           {"waits_for_window", &s.waits_for_window},
           {"waits_for_approval", &s.waits_for_approval},
           {"creates_indexes", &s.creates_indexes},
+          {"clients", &s.clients},
           {"watches", &s.watches},
           {"hooks", &s.hooks},
           {"owner", &s.owner},

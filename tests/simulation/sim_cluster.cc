@@ -216,12 +216,13 @@ void SimCluster::StartPrimary(Shard& shard) {
     return Recover(*primary, node);
   }
   if (shard.from_snapshot && shard.in_sync.empty()) RecoverFromSnapshot(shard);
+  if (shard.is_new) PlaceNewPrimary(shard);
 }
 
 bool SimCluster::MayHold(const Shard& shard, int node, const std::string& primary_version) const {
   const Node& candidate = nodes_[static_cast<size_t>(node)];
   if (!candidate.joined || IsOlder(candidate.version, primary_version)) return false;
-  if (!shard.only.empty() && !shard.only.contains(node)) return false;
+  if (IsExcluded(node) || (!shard.only.empty() && !shard.only.contains(node))) return false;
   return std::none_of(shard.copies.begin(), shard.copies.end(),
                       [node](const Copy& copy) { return copy.node == node; });
 }
@@ -272,6 +273,7 @@ void SimCluster::FinishRecovery(Shard& shard, Copy& copy) {
   }
   copy.state = ShardState::kStarted;
   copy.recovery = 0;
+  shard.is_new = false;
   if (!copy.search) shard.in_sync.insert(copy.node);
   Reroute();
 }

@@ -53,6 +53,17 @@ class SimCluster {
   // A client creates an index whenever a node leaves. It gets the oldest version of the others.
   bool creates_indexes = false;
 
+  // What clients do (sim_clients.cc). Such an index has one shard.
+  void CreateIndex(const std::string& name, int replicas);
+  void SetReplicas(const std::string& name, int replicas);
+  void DeleteIndex(const std::string& name);
+  // A reindex or a snapshot of theirs, which a stop would interrupt.
+  struct Work {
+    Time since;
+    bool is_snapshot = false;
+  };
+  std::optional<Work> work;
+
   // What becomes of the volume of node `i`, which is down: it is copied, begins anew, or is again
   // what was copied. Once all have begun anew, so does the cluster.
   void Copied(int i);
@@ -89,7 +100,7 @@ class SimCluster {
   }
   // Whether every node is there and every copy that has a home is started.
   bool Whole() const;
-  // Replicated shards without any started copy.
+  // Shards without any started copy, except that of `unreplicated_index`.
   int DeadShards() const;
 
   rollout::ClusterObservation Observe() const;
@@ -155,6 +166,9 @@ class SimCluster {
     std::set<int> only;    // the nodes that its index may be on; empty: all
     bool phantom = false;  // of an index that is red by a fault
     bool from_snapshot = false;
+    bool of_client = false;
+    bool is_new = false;  // no copy has started yet
+    std::string Name() const { return index + "/" + std::to_string(number); }
   };
   struct Waiter {
     rollout::HealthCondition condition;
@@ -173,6 +187,8 @@ class SimCluster {
   void Reroute();
   void StartPrimary(Shard& shard);
   void RecoverFromSnapshot(Shard& shard);
+  void PlaceNewPrimary(Shard& shard);
+  bool IsExcluded(int node) const;
   void CancelRecoveries(Shard& shard);
   void BeginAnew();
   void PlaceReplicas(Shard& shard);
@@ -207,8 +223,8 @@ class SimCluster {
   std::set<std::string> repositories_ = {"backups"};
   std::string newest_index_ = "2.17.1";
   std::string uuid_ = "uuid-1";
-  std::vector<Shard> first_shards_;         // as they were at the start
-  std::map<int, std::set<size_t>> copied_;  // a node → shards of which its copy is whole
+  std::vector<Shard> first_shards_;              // as they were at the start
+  std::map<int, std::set<std::string>> copied_;  // a node → shards of which its copy is whole
   std::set<int> brought_back_, reverted_;
   struct Retained {
     std::vector<Node> nodes;

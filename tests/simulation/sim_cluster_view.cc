@@ -11,7 +11,7 @@ bool SimCluster::Whole() const {
   const bool placed = std::all_of(shards_.begin(), shards_.end(), [this](const Shard& shard) {
     return std::all_of(shard.copies.begin(), shard.copies.end(), [&](const Copy& copy) {
       const bool homeless = !shard.only.empty() && !copy.primary && !TakenBy(shard, kOldVersion);
-      return copy.state == ShardState::kStarted ||
+      return copy.state == ShardState::kStarted || shard.of_client ||
              (copy.state == ShardState::kUnassigned && homeless);
     });
   });
@@ -38,7 +38,7 @@ void SimCluster::Explain(const Shard& shard, rollout::ShardView* view) const {
 int SimCluster::DeadShards() const {
   int dead = 0;
   for (const Shard& shard : shards_) {
-    if (shard.phantom || shard.replicas == 0) continue;
+    if (shard.phantom || shard.is_new || shard.index == "tmp") continue;
     const bool alive = std::any_of(shard.copies.begin(), shard.copies.end(), [](const Copy& copy) {
       return copy.state == ShardState::kStarted && !copy.search;
     });
@@ -60,7 +60,7 @@ rollout::HealthView SimCluster::Health() const {
       health.initializing += copy.state == ShardState::kInitializing ? 1 : 0;
       health.unassigned += copy.state == ShardState::kUnassigned ? 1 : 0;
       if (started) continue;
-      if (copy.primary) {
+      if (copy.primary && !shard.is_new) {
         health.status = "red";
       } else if (health.status == "green") {
         health.status = "yellow";
@@ -126,6 +126,9 @@ rollout::ClusterObservation SimCluster::Observe() const {
   for (const auto& [name, snapshot] : snapshots_) {
     if (snapshot.view.state == "IN_PROGRESS") seen.snapshot_running = true;
   }
+  if (work && work->is_snapshot) seen.snapshot_running = true;
+  if (work && !work->is_snapshot)
+    seen.tasks = {{"id-1:7", "reindex", 0, 1000, schedule_.now() - work->since}};
   const bool explains = seen.health.status == "yellow" && seen.health.initializing == 0;
   for (const Shard& shard : shards_) {
     if (seen.indices.empty() || seen.indices.back().name != shard.index) {
@@ -144,6 +147,10 @@ rollout::ClusterObservation SimCluster::Observe() const {
       view.primary = copy.primary;
       view.search_only = copy.search;
       view.state = copy.state;
+      if (shard.is_new) {
+        view.unassigned_reason = "INDEX_CREATED";
+        view.allocation_status = "no_attempt";
+      }
       const bool missing = copy.state == ShardState::kUnassigned && !copy.primary;
       if (explains && missing) Explain(shard, &view);
       if (copy.node >= 0) view.node_id = nodes_[static_cast<size_t>(copy.node)].id;

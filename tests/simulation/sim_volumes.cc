@@ -8,10 +8,10 @@ namespace drover::simulation {
 using rollout::ShardState;
 
 void SimCluster::Copied(int i) {
-  std::set<size_t>& whole = copied_[i];
+  std::set<std::string>& whole = copied_[i];
   whole.clear();
-  for (size_t s = 0; s < shards_.size(); ++s) {
-    if (shards_[s].in_sync.contains(i)) whole.insert(s);
+  for (const Shard& shard : shards_) {
+    if (shard.in_sync.contains(i)) whole.insert(shard.Name());
   }
   copied_settings_ = settings;
 }
@@ -42,11 +42,11 @@ void SimCluster::BeginAnew() {
 
 void SimCluster::BringBack(int i) {
   brought_back_.insert(i);
-  for (size_t s = 0; s < shards_.size(); ++s) {
-    if (copied_[i].contains(s)) {
-      shards_[s].in_sync.insert(i);
+  for (Shard& shard : shards_) {
+    if (copied_[i].contains(shard.Name())) {
+      shard.in_sync.insert(i);
     } else {
-      shards_[s].in_sync.erase(i);
+      shard.in_sync.erase(i);
     }
   }
   if (brought_back_.size() == copied_.size()) settings = copied_settings_;

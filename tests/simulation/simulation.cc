@@ -264,6 +264,7 @@ Outcome Simulation::Run() {
   if (scenario_.undo > 0 || scenario_.Repairs()) RunOutward();
   ScheduleFaults();
   if (scenario_.owner) ClientWrites();
+  if (scenario_.clients) ClientsAct();
   schedule_.After(Millis(500), [this] { OperatorStarts(); });
   schedule_.After(kOperatorLooks, [this] { OperatorLooks(); });
   const bool waits = scenario_.waits_for_window || scenario_.waits_for_approval;

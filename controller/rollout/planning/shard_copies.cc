@@ -104,7 +104,8 @@ int ShardCopies::StartedWithout(const std::set<std::string>& node_ids) const {
 bool ShardCopies::IsLost() const {
   const auto is_new = [](const ShardView* copy) {
     return copy->primary && copy->unassigned_reason == "INDEX_CREATED" &&
-           copy->allocation_status != "deciders_no";
+           (copy->state == ShardState::kInitializing || copy->allocation_status == "no_attempt" ||
+            copy->allocation_status == "deciders_throttled");
   };
   return !data.empty() && StartedWithout({}) == 0 && std::ranges::none_of(data, is_new);
 }

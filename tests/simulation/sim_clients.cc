@@ -1,0 +1,56 @@
+// The indexes that clients create, change and delete in the simulated cluster.
+#include <algorithm>
+#include <vector>
+
+#include "controller/model/version.h"
+#include "tests/simulation/sim_cluster.h"
+
+namespace drover::simulation {
+
+void SimCluster::CreateIndex(const std::string& name, int replicas) {
+  Shard& shard = shards_.emplace_back();
+  shard.index = name;
+  shard.of_client = shard.is_new = true;
+  shard.copies.emplace_back().primary = true;
+  newest_index_ =
+      std::ranges::max(newest_index_, OldestVersionWithout(-1), {},
+                       [](const std::string& one) { return rollout::ParseVersion(one); });
+  SetReplicas(name, replicas);
+}
+
+void SimCluster::SetReplicas(const std::string& name, int replicas) {
+  const auto shard = std::ranges::find(shards_, name, &Shard::index);
+  if (shard == shards_.end()) return;
+  std::ranges::stable_partition(shard->copies, &Copy::primary);
+  for (size_t i = static_cast<size_t>(replicas) + 1; i < shard->copies.size(); ++i) {
+    // Of a red shard, such a copy may be the only one with data.
+    if (shard->copies.front().state == rollout::ShardState::kStarted)
+      shard->in_sync.erase(shard->copies[i].node);
+  }
+  shard->replicas = replicas;
+  shard->copies.resize(static_cast<size_t>(replicas) + 1);
+  Reroute();
+}
+
+void SimCluster::DeleteIndex(const std::string& name) {
+  std::erase_if(shards_, [&name](const Shard& shard) { return shard.index == name; });
+  Changed();
+}
+
+void SimCluster::PlaceNewPrimary(Shard& shard) {
+  std::vector<int> candidates;
+  for (int node = 0; node < std::ssize(nodes_); ++node) {
+    if (nodes_[static_cast<size_t>(node)].joined && !IsExcluded(node)) candidates.push_back(node);
+  }
+  if (candidates.empty()) return;
+  const int chosen = random_.Below(static_cast<int>(candidates.size()));
+  Recover(shard.copies.front(), candidates[static_cast<size_t>(chosen)]);
+}
+
+bool SimCluster::IsExcluded(int node) const {
+  const auto ids = settings.find("cluster.routing.allocation.exclude._id");
+  return ids != settings.end() &&
+         ("," + ids->second + ",").find("," + IdOf(node) + ",") != std::string::npos;
+}
+
+}  // namespace drover::simulation
