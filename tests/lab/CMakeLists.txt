@@ -67,6 +67,11 @@ foreach(name each_node_in_turn a_newer_index_keeps_the_last_node_out a_node_that
              a_restart_with_a_bad_setting an_edited_file_is_named a_fixed_build_replaces_one_that_has_joined)
   drover_lab_script(lab_return_${name} lab-all return_test.py ${PROJECT_BINARY_DIR}/bin LongTest.test_${name})
 endforeach()
+foreach(name rollovers new_index_without_replicas another_build_by_hand)
+  drover_lab_script(lab_changing_${name} lab-all changing_cluster_test.py ${PROJECT_BINARY_DIR}/bin LongTest.test_${name})
+endforeach()
+# Three upgrades and rollbacks of a secured cluster.
+set_tests_properties(lab_changing_rollovers PROPERTIES TIMEOUT 3600)
 drover_lab_script(lab_demo lab-all ../examples/demo_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_campaign_example lab-all ../examples/campaign_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_knn lab-all knn_test.py ${PROJECT_BINARY_DIR}/bin)

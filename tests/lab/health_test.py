@@ -32,8 +32,8 @@ def health_of_members(status):
 class HealthCase(unittest.TestCase):
     maxDiff = None
 
-    def start(self, **options):
-        self.spec = self.enterContext(three_nodes.running(BIN, OLD, **options))
+    def start(self, version=OLD, **options):
+        self.spec = self.enterContext(three_nodes.running(BIN, version, **options))
         self.note_starts()
 
     def note_starts(self):
