@@ -64,7 +64,7 @@ struct Finding {
 // Whether a check's pass still holds when a node stops.
 enum class Repeat {
   kNeverChanges,  // nothing that it reads can change during a rollout
-  kOnce,          // deliberately; its page in docs/checks says why
+  kOnce,          // deliberately; docs/checks/README.md says why
   kEachStop,      // it runs again before each stop (gate/repeated_checks.h)
   kAfterDelay,    // the same, but only after a pause or some minutes: it is slow (gate/recheck.h)
   // The rollout itself changes what it reads, so a rule of the stop gate or of the agent takes its
