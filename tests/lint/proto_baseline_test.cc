@@ -1,15 +1,12 @@
-// No breaking change of a released message, field, enum value or RPC: baseline.binpb is a
-// FileDescriptorSet of what was released, and what it has must still be there, the same.
+// No breaking change of a released message, field, enum value or RPC: baseline/ has a
+// FileDescriptorSet of each release, and what those have must still be there, the same.
 //
-// Additions are fine. After a release, or where a change was meant and nobody runs the old one:
-//   DROVER_REFRESH_BASELINE=1 build/dev/tests/lint/drover_proto_lint_test
-//   --gtest_filter='*Baseline*'
-// and commit tests/lint/baseline.binpb.
+// Additions are fine. CONTRIBUTING.md says how a release is added.
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.pb.h>
 #include <gtest/gtest.h>
 
-#include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <map>
 
@@ -27,7 +24,7 @@ using ::testing::Contains;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-const char kBaseline[] = DROVER_SOURCE_DIR "/tests/lint/baseline.binpb";
+const char kBaseline[] = DROVER_SOURCE_DIR "/tests/lint/baseline";
 
 // Everything that must stay, as "full name" → "what it is".
 using Contract = std::map<std::string, std::string>;
@@ -101,15 +98,15 @@ FileDescriptorSet Present() {
 }
 
 TEST(ProtoBaselineTest, NothingReleasedIsBroken) {
-  if (std::getenv("DROVER_REFRESH_BASELINE") != nullptr) {
-    std::ofstream file(kBaseline, std::ios::binary | std::ios::trunc);
-    ASSERT_TRUE(Present().SerializeToOstream(&file)) << kBaseline;
+  ASSERT_FALSE(std::filesystem::is_empty(kBaseline));
+  for (const auto& release : std::filesystem::directory_iterator(kBaseline)) {
+    SCOPED_TRACE(release.path().string());
+    std::ifstream file(release.path(), std::ios::binary);
+    FileDescriptorSet baseline;
+    ASSERT_TRUE(baseline.ParseFromIstream(&file));
+    ASSERT_GT(baseline.file_size(), 0);
+    EXPECT_THAT(Breaks(baseline, Present()), IsEmpty());
   }
-  std::ifstream file(kBaseline, std::ios::binary);
-  FileDescriptorSet baseline;
-  ASSERT_TRUE(file.is_open() && baseline.ParseFromIstream(&file)) << kBaseline;
-  ASSERT_GT(baseline.file_size(), 0);
-  EXPECT_THAT(Breaks(baseline, Present()), IsEmpty());
 }
 
 // The comparison itself finds what it is there to find.
