@@ -215,14 +215,23 @@ void ArgParser::Validate(const std::function<string()>& problem) {
   });
 }
 
+// It falls through to the program, which would exit with 0 without running the command.
+string ArgParser::MisplacedVersion() const {
+  const CLI::Option* version = app_->get_version_ptr();
+  if (version == nullptr || version->count() == 0 || ParsedSubcommand() == nullptr) return "";
+  return version->get_name() + " prints Drover's own version, and cannot be used with a command";
+}
+
 std::optional<ParseStop> ArgParser::Parse(const std::vector<string>& arguments) {
   try {
     // CLI11 takes them in reverse order.
     app_->parse(std::vector<string>(arguments.rbegin(), arguments.rend()));
     return std::nullopt;
-  } catch (const CLI::RequiredError& error) {
-    return ParseStop{ParseStop::Kind::kMissingArgument, error.what()};
   } catch (const CLI::ParseError& error) {
+    if (const string text = MisplacedVersion(); !text.empty())
+      return ParseStop{ParseStop::Kind::kMisplacedVersion, text};
+    if (dynamic_cast<const CLI::RequiredError*>(&error) != nullptr)
+      return ParseStop{ParseStop::Kind::kMissingArgument, error.what()};
     if (error.get_exit_code() != 0) return ParseStop{ParseStop::Kind::kInvalid, error.what()};
     std::ostringstream text;
     app_->exit(error, text, text);
@@ -235,7 +244,10 @@ std::optional<int> ArgParser::ParseOrExplain(int argc, const char* const* argv, 
     app_->parse(argc, argv);
     return std::nullopt;
   } catch (const CLI::ParseError& error) {
-    return app_->exit(error) == 0 ? 0 : error_status;
+    const string misplaced = MisplacedVersion();
+    const int status =
+        misplaced.empty() ? app_->exit(error) : app_->exit(CLI::ValidationError(misplaced));
+    return status == 0 ? 0 : error_status;
   }
 }
 

@@ -70,7 +70,7 @@ class ArgOption {
 
 // Why a command line selects nothing to run.
 struct ParseStop {
-  enum class Kind { kHelpOrVersion, kMissingArgument, kInvalid };
+  enum class Kind { kHelpOrVersion, kMissingArgument, kMisplacedVersion, kInvalid };
   Kind kind = Kind::kInvalid;
   // For kHelpOrVersion, what to print.
   std::string text;
@@ -137,6 +137,8 @@ class ArgParser {
   struct State;
   explicit ArgParser(CLI::App* subcommand);
   ArgOption* Wrap(CLI::Option* option) const;
+  // The error if the version flag was given with a command; otherwise empty.
+  std::string MisplacedVersion() const;
 
   const std::unique_ptr<State> state_;
   CLI::App* const app_;

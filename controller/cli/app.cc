@@ -167,8 +167,11 @@ Exit ExplainParseError(ArgParser& app, const ParseStop& stop, Environment& env) 
     *env.out << stop.text;
     return Exit::kOk;
   }
-  const std::string suggestion = Suggestion(app);
   const ArgParser* at = &app.Innermost();
+  const bool may_mean_to =
+      stop.kind == ParseStop::Kind::kMisplacedVersion && at->get_option("--to") != nullptr;
+  const std::string suggestion =
+      may_mean_to ? stop.text + "; did you mean `--to`?" : Suggestion(app);
   // `drover`, or `drover cluster`: what there is below it is the question.
   const bool lacks_something = stop.kind == ParseStop::Kind::kMissingArgument;
   if (suggestion.empty() && lacks_something && at->RequiresSubcommand()) {

@@ -34,6 +34,25 @@ TEST_F(ArgsTest, UnknownOptionsAreNamedAndComparedToo) {
   EXPECT_TRUE(Has(Run({"cluster", "--frobnicate"}).err, "error: unknown option `--frobnicate`\n"));
 }
 
+TEST_F(ArgsTest, TheVersionOptionIsAnErrorWithACommand) {
+  const auto refuses = [this](const std::vector<std::string>& words, bool has_to) {
+    const Result result = Run(words);
+    EXPECT_EQ(result.exit, Exit::kError) << words.front();
+    EXPECT_EQ(result.out, "");
+    EXPECT_TRUE(Has(result.err, "error: --version prints Drover's own version")) << result.err;
+    EXPECT_EQ(Has(result.err, "did you mean `--to`?"), has_to) << result.err;
+  };
+  refuses({"rollback", "search", "--version", "2.19.1", "--yes"}, false);
+  refuses({"--version", "rollback", "search", "--yes"}, false);
+  refuses({"cluster", "check", "search", "--version", "3.0.0"}, true);
+  refuses({"cluster", "adopt", "search", "--version=2.19.4", "--yes"}, true);
+  refuses({"upgrade", "search", "--from-files", "--version", "2.19.4", "--yes"}, true);
+  refuses({"upgrade", ".", "--version", "2.19.4"}, true);
+  const Result alone = Run({"--version"});
+  EXPECT_EQ(alone.exit, Exit::kOk);
+  EXPECT_EQ(alone.out, "drover 0.1.0\n");
+}
+
 TEST_F(ArgsTest, AGroupOfCommandsAloneShowsThem) {
   EXPECT_TRUE(Has(Run({}).err, "Plan, confirm, start and watch"));
   const Result result = Run({"host"});

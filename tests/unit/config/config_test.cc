@@ -76,6 +76,13 @@ TEST(ConfigTest, AWrongFlagAndAMissingNamedFileEndIn2) {
   EXPECT_EQ(ReadCommandLine(3, file, "1").exit_code, 2);
 }
 
+TEST(ConfigTest, TheVersionOptionIsAnErrorWithACommand) {
+  const char* argv[] = {"drover-controller", "--version", "init"};
+  EXPECT_EQ(ReadCommandLine(2, argv, "1").exit_code, 0);
+  std::swap(argv[1], argv[2]);
+  EXPECT_EQ(ReadCommandLine(3, argv, "1").exit_code, 2);
+}
+
 TEST(AddressTest, SplitsHostAndPort) {
   EXPECT_EQ(SplitAddress("[::1]:7441")->host, "::1");
   EXPECT_EQ(SplitAddress("c.example:7441")->port, "7441");
