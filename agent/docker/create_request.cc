@@ -138,6 +138,18 @@ StatusOr<std::string> WithImage(const std::string& request, const std::string& i
     if (image.starts_with("sha256:") && !name.starts_with("sha256:"))
       body["Labels"][kImageNameLabel] = name;
     body["Image"] = image;
+    // It says nothing about the data that another container finds.
+    if (body.contains("Labels") && body["Labels"].is_object()) body["Labels"].erase(kMovedLabel);
+    return body.dump();
+  });
+}
+
+StatusOr<std::string> MovedRequest(const std::string& request, const ContainerDetail& former,
+                                   const std::string& image) {
+  return EditRequest<std::string>(request, [&](json& body) {
+    body["Image"] = image;
+    body["Labels"][kMovedLabel] = "true";
+    if (image != former.image) body["Labels"][kImageNameLabel] = former.image;
     return body.dump();
   });
 }

@@ -19,6 +19,13 @@ StatusOr<std::string> RequestOfContainer(const std::string& inspected,
 // The name of the image, for a container that was created by ID because that tag had moved.
 inline constexpr char kImageNameLabel[] = "drover.image";
 
+// On a container that a data move has created with the image of the one that it replaces.
+inline constexpr char kMovedLabel[] = "drover.moved";
+
+// `image` is the reference of `former`'s image, or else its ID.
+StatusOr<std::string> MovedRequest(const std::string& request, const ContainerDetail& former,
+                                   const std::string& image);
+
 // If `only` is set, a request for any other image stays as it is.
 StatusOr<std::string> WithImage(const std::string& request, const std::string& image,
                                 const std::string& only = "");

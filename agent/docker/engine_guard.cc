@@ -82,6 +82,7 @@ class Gate {
     if (kept && IsIgnoredCopy(method)) return Reply(200, "");
     if (!rules_.configured_image.empty() && ApiPath(target) == "/containers/create")
       return UseKeptImage(body);
+    if (IsAboutReplacedImage(request)) return ReplaceImage(request, body);
     switch (call.kind) {
       case GuardedCall::Kind::kRemoveContainer:
         return kept ? PutAside() : "";
@@ -134,6 +135,31 @@ class Gate {
     if (!kept.ok()) return Reply(500, ErrorJson(Message(kept.status())));
     body = WithImage(body, LocalImageId(engine_, *kept), rules_.configured_image).value_or(body);
     return "";
+  }
+
+  bool IsAboutReplacedImage(const HttpRequest& request) const {
+    const std::string path = ApiPath(request.target);
+    return !rules_.replaced_image.empty() &&
+           (path == "/containers/create" || path == "/images/" + rules_.replaced_image + "/json");
+  }
+
+  // Compose inspects the kept image too. So it pulls nothing, and records that image's ID, by which
+  // its next `up` sees that the container differs from the files.
+  std::string ReplaceImage(const HttpRequest& request, std::string& body) {
+    const StatusOr<ContainerDetail> kept = engine_->InspectContainer(rules_.keep);
+    if (!kept.ok()) return Reply(500, ErrorJson(Message(kept.status())));
+    const std::string id = LocalImageId(engine_, *kept);
+    if (request.method == "POST") {
+      const bool has_name = engine_->InspectImage(kept->image).value_or(ImageDetail()).id == id;
+      body = MovedRequest(body, *kept, has_name ? kept->image : id).value_or(body);
+      return "";
+    }
+    const std::string prefix = request.target.substr(0, request.target.find("/images/"));
+    const StatusOr<HttpAnswer> image =
+        Exchange(engine_socket_, {"GET", prefix + "/images/" + id + "/json", {}, {}},
+                 {std::chrono::steady_clock::now() + kListTimeout, nullptr});
+    return image.ok() ? Reply(image->status_code, image->body)
+                      : Reply(500, ErrorJson(Message(image.status())));
   }
 
   // docker-compose 1.x reconnects a container before its first start, to add its aliases.

@@ -130,6 +130,7 @@ std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts
   out->log = {facts.log().begin(), facts.log().end()};
   out->locations = {facts.locations().begin(), facts.locations().end()};
   out->compose = {facts.compose().begin(), facts.compose().end()};
+  out->moved = facts.moved();
   out->env_file = facts.env_file();
   out->password_variable = facts.password_variable();
   out->unused_volumes_error = facts.unused_volumes_error();

@@ -39,7 +39,8 @@ Steps StepsOf(const Plan& plan) {
 bool StartsOldImage(const Verb& verb, const PlannedMember& node) {
   const auto* up = std::get_if<UpService>(&verb);
   if (up == nullptr) return false;
-  return !up->former.empty() ||
+  // The container that a plan names has the planned image.
+  return (!up->former.empty() && up->former != node.container) ||
          (node.from_image != node.to_image && up->kept.image == node.from_image);
 }
 

@@ -17,7 +17,7 @@ constexpr const char* kExceptions[] = {
     // Compared separately, by image ID and by mounted directory.
     "Config.@(Image|Volumes.*)", "HostConfig.@(Binds|Mounts)",
     // Bookkeeping of Compose and Drover.
-    "Config.Labels.@(com.docker.compose.*|drover.look|drover.image)",
+    "Config.Labels.@(com.docker.compose.*|drover.look|drover.image|drover.moved)",
     "Config.Env.affinity:container",
     // They describe the client that created the container.
     "Config.Attach*", "HostConfig.ConsoleSize",

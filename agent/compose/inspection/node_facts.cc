@@ -13,6 +13,7 @@
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/project/service_settings.h"
 #include "agent/compose/trial/trial_memory.h"
+#include "agent/docker/create_request.h"
 #include "agent/docker/listening_ports.h"
 #include "agent/volumes/node_metadata.h"
 #include "common/base/files.h"
@@ -123,6 +124,8 @@ v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeS
   if (!node.container) return facts;
   facts.set_memory_limit_bytes(static_cast<uint64_t>(node.container->memory_bytes));
   ContainerDetail container = *node.container;
+  facts.set_moved(container.labels.contains(kMovedLabel) && container.state == "created" &&
+                  container.error.empty());
   if (const auto ports = ListeningPorts(proc, container); ports.ok()) {
     const auto set = std::strtoul(settings["http.port"].value.c_str(), nullptr, 10);
     facts.set_listens(std::ranges::any_of(*ports, [set](uint32_t port) {

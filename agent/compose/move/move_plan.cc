@@ -5,12 +5,14 @@
 #include <set>
 
 #include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/settle.h"
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/editing/shared_place.h"
 #include "agent/compose/inspection/node_facts.h"
 #include "agent/compose/inspection/node_runs.h"
 #include "agent/compose/inspection/unused_volumes.h"
 #include "agent/compose/move/staged_copy.h"
+#include "agent/docker/image_store.h"
 #include "agent/volumes/node_metadata.h"
 #include "agent/volumes/tree.h"
 #include "common/base/words.h"
@@ -23,6 +25,7 @@ constexpr Millis kMoveConfigTimeout{60'000};
 // A node needs some space to start.
 constexpr uint64_t kFreeAfterMove = uint64_t{32} << 20;
 constexpr size_t kMoveIdLength = 12;
+constexpr int kExitBySignal = 128;
 
 std::string WholeMebibytes(uint64_t bytes) {
   return std::to_string((bytes + (1 << 20) - 1) >> 20) + " MiB";
@@ -74,6 +77,7 @@ class NodePlanner {
     } else if (!in_layer.empty() ||
                (is_mounted && IsAnonymousVolume(*MountAt(container.mounts, path_)))) {
       DROVER_RETURN_IF_ERROR(MountCopy());
+      DROVER_RETURN_IF_ERROR(KeepImage(container, !in_layer.empty()));
     } else {
       return FailedPrecondition(
           service_ +
@@ -140,6 +144,23 @@ class NodePlanner {
     DataCopy copy{{"volume", VolumeOf(key), "", path_}};
     if (IsMissing(copy.to.name)) copy.missing_volume = {copy.to.name, "local", {}};
     return copy;
+  }
+
+  Status KeepImage(const ContainerDetail& container, bool has_data_in_layer) {
+    // It may have failed because another version has written the volume.
+    const bool has_failed = container.exit_code > 0 && container.exit_code < kExitBySignal;
+    if (!has_data_in_layer && (has_failed || !Ran(container))) return OkStatus();
+    Status found = engine_->InspectImage(LocalImageId(engine_, container)).status();
+    node_.keeps_image = found.ok();
+    if (found.ok()) return parts_.policy->AllowsImage(container.image);
+    if (found.code() != StatusCode::kNotFound) return found;
+    if (container.state != "running") return OkStatus();
+    return FailedPrecondition(
+        "the Engine no longer has the image that " + container.name +
+        " runs, so Drover cannot start it again; nothing was changed. Make " +
+        config_->services.at(service_).image +
+        " an image of the version that runs, stop the container with docker stop, and then use "
+        "drover repair with --move-data");
   }
 
   Status MountUnused() {
@@ -256,6 +277,7 @@ std::vector<std::string> MovePlan::Steps() const {
               NameOfMount(node.copy->to) + ", verify the copy, and only then ";
     }
     text += node.container ? "recreate the container" : "create a container";
+    if (node.keeps_image) text += " with the same image";
     if (!node.request.volume.empty()) {
       text += " on " + NameOfMount(node.mount);
       if (node.container && MountAt(node.container->mounts, node.mount.destination) != nullptr)
@@ -282,7 +304,7 @@ std::string MovePlan::Id() const {
   std::vector<std::string> facts = Diff();
   for (const NodeMove& node : nodes)
     facts.insert(facts.end(), {node.files.Fingerprint(), node.container ? node.container->id : "",
-                               NameOfMount(node.mount)});
+                               NameOfMount(node.mount), node.keeps_image ? "same image" : ""});
   return crypto::Sha256Hex(Joined(facts, "\n")).substr(0, kMoveIdLength);
 }
 

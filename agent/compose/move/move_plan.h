@@ -41,6 +41,7 @@ struct NodeMove {
   ContainerMount mount;             // of the next container, at the data path
   std::optional<WantedMount> edit;  // unless the files have that mount
   std::optional<DataCopy> copy;
+  bool keeps_image = false;  // that of `container`; otherwise a repair chooses one
 };
 
 struct FileChangeText {

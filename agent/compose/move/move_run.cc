@@ -12,6 +12,7 @@
 #include "agent/compose/move/staged_copy.h"
 #include "agent/compose/operations/signal_relay.h"
 #include "agent/compose/project/service_hooks.h"
+#include "agent/docker/image_store.h"
 #include "agent/process/terminate.h"
 #include "common/base/files.h"
 
@@ -152,8 +153,9 @@ class MoveRun {
                                   {"Source", to.type == "volume" ? to.name : to.source},
                                   {"Target", CleanPath(kMoveHelperMount)}};
     // The containerd image store deletes an image that loses its last tag.
+    const std::string image = LocalImageId(engine_, old);
     const nlohmann::json request = {
-        {"Image", engine_->InspectImage(old.image_id).ok() ? old.image_id : old.image},
+        {"Image", engine_->InspectImage(image).ok() ? image : old.image},
         {"Cmd", {"true"}},
         {"Labels", {{kMoveHelperLabel, old.name}}},
         {"HostConfig", {{"NetworkMode", "none"}, {"Mounts", nlohmann::json::array({mount})}}}};
@@ -178,6 +180,7 @@ class MoveRun {
     if (next == config->services.end()) return Aborted("the Compose file was edited meanwhile");
     GuardRules rules;
     rules.pulls = !next->second.built && !engine_->InspectImage(next->second.image).ok();
+    if (node.keeps_image) rules.replaced_image = next->second.image;
     UpRequest up{.service = service, .recreate = true, .pull = rules.pulls, .no_start = true};
     if (node.container) {
       rules.keep = node.container->id;
@@ -194,6 +197,9 @@ class MoveRun {
     ids.erase(rules.keep);
     if (ids.size() != 1) return Internal("Compose did not create exactly one container");
     DROVER_ASSIGN_OR_RETURN(const ContainerDetail created, engine_->InspectContainer(*ids.begin()));
+    if (node.keeps_image &&
+        LocalImageId(engine_, created) != LocalImageId(engine_, *node.container))
+      return Internal("Compose created the container with another image");
     google::protobuf::RepeatedPtrField<std::string> paths;
     *paths.Add() = node.mount.destination;
     return KeepsPlaces(service, {node.mount}, created.mounts, paths);

@@ -27,6 +27,11 @@ class RepairSearch {
     std::vector<rollout::PlannedMember> members;
     for (const DiagnosedNode& node : report_.nodes) {
       if (!node.down) continue;
+      const auto moved = rollout::PlanStartAfterMove(node, target);
+      if (moved && !draft_.request.restored) {
+        members.push_back(*moved);
+        continue;
+      }
       const StatusOr<rollout::ProjectView> project = FindImage(node, target);
       if (!project.ok()) {
         report_.Advise({"Drover cannot give " + node.name + " OpenSearch " +

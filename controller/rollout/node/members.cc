@@ -10,6 +10,7 @@
 #include "controller/rollout/node/volumes.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/polling.h"
+#include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/returning/saving.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 
@@ -104,10 +105,11 @@ void OrderUp(Engine& e, int i) {
   m.crashed = m.watch.needs_restart = false;
   e.r().rollback.clear();  // what was seen before no longer holds
   e.r().prospects = {};
-  if (e.plan()
-          .request.KeepsContainers()) {  // the same container, so that no edit of its file comes in
-    e.Order(i, "up",
-            UpService{e.planned(i).service, false, KeptOf(e, i, true), false, m.node.former()},
+  // The same container, so that no edit of its file comes in.
+  if (const bool is_planned = StartsPlannedContainer(e, i);
+      is_planned || e.plan().request.KeepsContainers()) {
+    const std::string container = is_planned ? e.planned(i).container : m.node.former();
+    e.Order(i, "up", UpService{e.planned(i).service, false, KeptOf(e, i, true), false, container},
             kUpLimit);
     return;
   }
@@ -259,6 +261,10 @@ void AdvanceMember(Engine& e, int i) {
       AdvanceVolume(e, i);
       return;
     case MemberStep::kSetImage:
+      if (StartsPlannedContainer(e, i)) {
+        e.EnterStep(i, MemberStep::kUp);
+        return AdvanceMember(e, i);
+      }
       e.StartCell(i, Cell::kUp);
       m.node.FoundDown();
       m.node.FileMayHaveChanged();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/rollback/revert_plan.h"
 
 namespace drover::rollout {
@@ -67,6 +68,11 @@ void StartPulls(Engine& e) {
   auto pulling = std::count_if(all.begin(), all.end(), &IsPull);
   for (int i = 0; i < e.slots() && pulling < kPullsAtOnce; ++i) {
     if (e.member(i).prefetched || e.Busy(i)) continue;
+    if (StartsPlannedContainer(e, i)) {
+      e.member(i).prefetched = true;
+      e.member(i).image_id = e.planned(i).to_image_id;
+      continue;
+    }
     ++pulling;
     e.StartCell(i, Cell::kPrefetch);
     const PlannedMember& planned = e.planned(i);

@@ -5,6 +5,7 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/versions/applications.h"
@@ -94,6 +95,17 @@ PlannedMember Identified(const DiagnosedNode& node) {
   return member;
 }
 
+// The newest version of the nodes that are down, if a data move has stopped them all.
+std::optional<Version> VersionAfterMove(const std::vector<DiagnosedNode>& nodes) {
+  std::optional<Version> newest;
+  for (const DiagnosedNode& node : nodes) {
+    if (!node.down) continue;
+    if (!node.facts().moved || !node.data_version) return std::nullopt;
+    newest = std::max(newest, node.data_version);
+  }
+  return newest;
+}
+
 Finding DataFits(const Plan& plan, const World& world) {
   for (const PlannedMember& member : plan.members) {
     if (const std::string why = WhyRepairDoesNotFit(plan, member, world); !why.empty())
@@ -140,6 +152,8 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
                                         const ClusterSpec& spec, const World& world,
                                         const std::optional<Version>& upgrade,
                                         const PlanRequest& request) {
+  if (const auto own = VersionAfterMove(nodes); own && !request.restored)
+    return {{.version = *own, .moved = true}};
   std::vector<RepairTarget> targets;
   const auto add = [&](const std::optional<Version>& version) {
     if (!version || std::ranges::count(targets, *version, &RepairTarget::version) > 0) return;
@@ -194,13 +208,38 @@ PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target
   return member;
 }
 
+std::optional<PlannedMember> PlanStartAfterMove(const DiagnosedNode& node,
+                                                const RepairTarget& target) {
+  const bool keeps_version = !target.rebuilds && node.data_version == target.version;
+  if (!node.facts().moved || !(target.moved || keeps_version)) return std::nullopt;
+  const ContainerView& container = *node.service.container;
+  PlannedMember member = Identified(node);
+  member.from_image = member.to_image = container.image;
+  member.image_id = member.to_image_id = container.image_id;
+  if (!keeps_version) member.to_version = node.facts().version;
+  member.stop_grace = node.service.stop_grace_period;
+  member.data_path = node.facts().data_path;
+  if (!target.moved) {
+    member.cold_copy = member.data_path;
+    AddNote("back up its data", &member);
+  }
+  AddNote("keep the image that it had before the move", &member);
+  if (ImageDiffers(node.service)) {
+    member.container = container.id;
+    member.note += ", although docker compose up would now use " +
+                   (container.image == node.service.image ? "another one" : node.service.image);
+  }
+  return member;
+}
+
 void CompleteRepairPlan(const std::vector<DiagnosedNode>& nodes, const RepairTarget& target,
                         const World& world, Plan* plan) {
   std::set<Version> versions;
   std::set<std::string> indexes;
   for (const DiagnosedNode& node : nodes) {
     if (!node.down) plan->others.push_back(Identified(node));
-    if (node.down) versions.insert(target.rebuilds ? target.version : *node.data_version);
+    if (node.down)
+      versions.insert(target.rebuilds || target.moved ? target.version : *node.data_version);
     for (const auto& [name, created] : node.facts().indexes) indexes.insert(name);
   }
   // A cluster that has kept running may have deleted some.
@@ -212,7 +251,7 @@ void CompleteRepairPlan(const std::vector<DiagnosedNode>& nodes, const RepairTar
   plan->request.to_version = target.version.ToString();
   plan->created_at = world.at;
   plan->batches = 1;
-  plan->backup = plan->request.restored ? Backup::kNone : Backup::kColdCopies;
+  plan->backup = plan->request.restored || target.moved ? Backup::kNone : Backup::kColdCopies;
   for (PlannedMember& member : plan->members) {
     if (!plan->request.restored) break;
     member.cold_copy.clear();
@@ -231,8 +270,12 @@ std::string WhyRepairDoesNotFit(const Plan& plan, const PlannedMember& member, c
   const ServiceView* service = world.Service(member.host, member.project, member.service);
   if (service == nullptr || service->node == nullptr)
     return "the agent of " + member.host + " did not describe " + member.name;
-  if (service->image != member.from_image && service->image != member.to_image)
+  if (!member.container.empty()) {
+    if (!service->container || service->container->id != member.container)
+      return "the container of " + member.name + " was replaced or removed";
+  } else if (service->image != member.from_image && service->image != member.to_image) {
     return "the Compose file of " + member.name + " names " + service->image + " now";
+  }
   const NodeFacts& facts = *service->node;
   if (!facts.unreadable.empty()) return facts.unreadable;
   if (member.volume == VolumeChange::kSetAside) return "";
@@ -244,7 +287,7 @@ std::string WhyRepairDoesNotFit(const Plan& plan, const PlannedMember& member, c
 
 CheckResult CheckBeforeMove(const DiagnosedNode& node, Plan draft, World world) {
   draft.members = {Identified(node)};
-  // The move keeps the data, and the repair after it chooses the image.
+  // The move keeps the data, and the image in the files takes no effect.
   const auto is_handled = [&node](const Difference& one) {
     return one.kind == DifferenceKind::kImage || Covers(node.facts().data_path, one.name);
   };

@@ -14,6 +14,7 @@ namespace drover::rollout {
 struct RepairTarget {
   Version version;
   bool rebuilds = false;  // their data is set aside, and they recover from the other nodes
+  bool moved = false;     // a data move has stopped them all, and each keeps its own version
   bool operator==(const RepairTarget&) const = default;
 };
 
@@ -27,6 +28,11 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
 // `project` has the image that it gets, and what an edit to that would do.
 PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target,
                            const ProjectView& project);
+
+// For a node that keeps the image that it had before a data move. Nothing for any other, which
+// needs a search for an image, and a trial start.
+std::optional<PlannedMember> PlanStartAfterMove(const DiagnosedNode& node,
+                                                const RepairTarget& target);
 
 // Completes a plan that has its ID, request, spec and members.
 void CompleteRepairPlan(const std::vector<DiagnosedNode>& nodes, const RepairTarget& target,

@@ -28,8 +28,9 @@ bool RunsWithoutRepair(const Engine& e, int i, const World& world) {
 const ContainerView* ContainerAsPlanned(const Engine& e, int i, const World& world) {
   const PlannedMember& planned = e.planned(i);
   const ServiceView& service = *world.Service(planned.host, planned.project, planned.service);
-  const bool fits = planned.volume == VolumeChange::kNone && service.image == planned.to_image &&
-                    service.node->version == e.plan().Target();
+  const bool fits = planned.volume == VolumeChange::kNone &&
+                    (service.image == planned.to_image || StartsPlannedContainer(e, i)) &&
+                    service.node->version == e.plan().TargetOf(planned);
   return fits && service.container && service.container->image == planned.to_image
              ? &*service.container
              : nullptr;
@@ -126,6 +127,11 @@ bool AdoptRecoveredNode(Engine& e, int i, const World& world) {
   e.Say("member.upgraded", e.planned(i).name + " runs again by itself, on " + e.plan().Target(), i);
   e.EnterStep(i, MemberStep::kJoined);
   return true;
+}
+
+bool StartsPlannedContainer(const Engine& e, int i) {
+  // A rollback has copies of the repair's nodes.
+  return e.plan().request.repair && !e.planned(i).container.empty();
 }
 
 bool RepairHasSettled(Engine& e, const ClusterObservation& cluster, const std::string& mark) {

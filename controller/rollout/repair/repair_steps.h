@@ -14,6 +14,9 @@ RuleVerdict RepairStillFits(const StopGate& gate);
 // After that rule: a node that has come back as planned is only verified. False for any other.
 bool AdoptRecoveredNode(Engine& e, int i, const World& world);
 
+// The node gets PlannedMember::container, so its files and its tag do not matter.
+bool StartsPlannedContainer(const Engine& e, int i);
+
 // Whether the shards have come as far as they can. They may have been unassigned before the repair.
 bool RepairHasSettled(Engine& e, const ClusterObservation& cluster, const std::string& mark);
 

@@ -42,6 +42,16 @@ class RepairTest : public ::testing::Test {
     if (hosts.size() > 1) world_.cluster_error = "down";
   }
 
+  // A data move has recreated them with their images, and their files name `tag`.
+  void Move(const std::vector<std::string>& hosts, const std::string& tag) {
+    Break(hosts, tag);
+    for (const std::string& host : hosts) {
+      Service(host).container->state = "created";
+      Service(host).image_id = Service(host).container->image_id = "sha256:old";
+      facts_[host]->moved = true;
+    }
+  }
+
   std::vector<DiagnosedNode> Nodes() { return Diagnose(HealthySpec(), world_).value(); }
 
   std::vector<RepairTarget> Targets(std::optional<Version> upgrade = std::nullopt) {
@@ -57,7 +67,9 @@ class RepairTest : public ::testing::Test {
     ProjectView project;
     project.images.emplace_back().reference = WithTag(kImage, target.version.ToString());
     for (const DiagnosedNode& node : Nodes()) {
-      if (node.down) plan.members.push_back(PlanRepairOf(node, target, project));
+      if (!node.down) continue;
+      plan.members.push_back(
+          PlanStartAfterMove(node, target).value_or(PlanRepairOf(node, target, project)));
     }
     CompleteRepairPlan(Nodes(), target, world_, &plan);
     Harness h(plan, healthy_);
@@ -65,7 +77,8 @@ class RepairTest : public ::testing::Test {
       Harness::Member& member = h.members[planned.name];
       member.running = false;
       member.container->state = "exited";
-      member.file_image = planned.from_image;
+      member.container->id = Service(planned.host).container->id;
+      member.file_image = Service(planned.host).image;
     }
     h.Ask(Request::kStart);
     return h;
@@ -148,6 +161,50 @@ TEST_F(RepairTest, BacksUpAndStartsOnlyTheNodeThatIsDown) {
                                      "SetImage os-3", "UpService os-3"));
   EXPECT_THAT(Message(UndoRequest(h.rollout(), 0, h.Now()).status()),
               HasSubstr("cannot be rolled back"));
+}
+
+TEST_F(RepairTest, StartsTheContainerOfADataMoveWhateverItsFileNames) {
+  Move({"h1", "h2", "h3"}, kNew);
+  const std::vector<RepairTarget> targets = Targets(ParseVersion(kNew));
+  ASSERT_THAT(targets, ElementsAre(RepairTarget{.version = kWritten, .moved = true}));
+  Harness h = Begin(targets.front());
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_FALSE(h.rollout().plan->ChangesVersion());
+  EXPECT_THAT(h.verbs(), ::testing::Each(::testing::ContainsRegex("^(Stop|Up)Service")));
+  for (const PlannedMember& planned : h.rollout().plan->members) {
+    EXPECT_EQ(planned.to_image, WithTag(kImage, kOld));
+    EXPECT_EQ(h.members[planned.name].container->id, planned.container);
+    EXPECT_EQ(h.members[planned.name].file_image, WithTag(kImage, kNew));
+  }
+}
+
+TEST_F(RepairTest, AMovedNodeKeepsItsImageAndVersion) {
+  facts_["h1"]->version = Node(world_, "os-1").version = kNew;
+  Move({"h3"}, kOld);
+  const RepairTarget own{.version = kWritten, .moved = true};
+  EXPECT_THAT(Targets(), ElementsAre(own)) << "although another node is newer";
+  EXPECT_EQ(PlanStartAfterMove(Nodes()[2], own).value().container, "") << "Compose starts it";
+  Service("h3").image_id = "sha256:rebuilt";
+  const PlannedMember planned = PlanStartAfterMove(Nodes()[2], own).value();
+  EXPECT_EQ(planned.container, Service("h3").container->id);
+  EXPECT_EQ(planned.to_image_id, "sha256:old");
+
+  Plan plan;
+  plan.request.to_version = kOld;
+  EXPECT_EQ(WhyRepairDoesNotFit(plan, planned, world_), "");
+  Service("h3").container->id = "by-the-owner";
+  EXPECT_THAT(WhyRepairDoesNotFit(plan, planned, world_), HasSubstr("was replaced"));
+}
+
+TEST_F(RepairTest, EditsOnlyTheFileOfTheNodeThatWasNotMoved) {
+  Move({"h1"}, kNew);
+  Break({"h2", "h3"}, kNew);
+  Harness h = Begin(Targets().front());
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_EQ(h.members["os-1"].file_image, WithTag(kImage, kNew));
+  EXPECT_EQ(h.members["os-2"].file_image, WithTag(kImage, kOld));
 }
 
 TEST_F(RepairTest, SucceedsBesideANodeOfAnotherVersionAndSaysSo) {

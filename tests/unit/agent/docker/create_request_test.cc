@@ -34,6 +34,19 @@ TEST(CreateRequestTest, AContainerIsCreatedAgainWithItsVolumesAndNetworks) {
   EXPECT_THAT(split->endpoints.at("back"), testing::HasSubstr("10.0.0.5"));
 }
 
+TEST(CreateRequestTest, AMovedContainerKeepsTheNameOfItsImageAndNoCopyOfItIsMarked) {
+  ContainerDetail former;
+  former.image = "os:1";
+  const std::string request = R"({"Image":"os:2"})";
+  EXPECT_EQ(MovedRequest(request, former, "os:1").value(),
+            R"({"Image":"os:1","Labels":{"drover.moved":"true"}})");
+  const std::string by_id = MovedRequest(request, former, "sha256:1").value();
+  EXPECT_EQ(by_id,
+            R"({"Image":"sha256:1","Labels":{"drover.image":"os:1","drover.moved":"true"}})");
+  EXPECT_EQ(WithImage(by_id, "sha256:1").value(),
+            R"({"Image":"sha256:1","Labels":{"drover.image":"os:1"}})");
+}
+
 TEST(CreateRequestTest, AnIsolatedContainerReachesNothingOfTheOriginal) {
   const Isolation isolation{.image = "sha256:2",
                             .labels = {{"drover.trial", "x"}},

@@ -214,6 +214,15 @@ TEST_F(ScopedGuardTest, ADryRunReportsAnAttemptOnAnotherService) {
   EXPECT_THAT(server_.Requests(), Each(Not(StartsWith("DELETE"))));
 }
 
+TEST_F(EngineGuardTest, ComposeSeesTheKeptImageUnderTheNameOfTheReplacedOne) {
+  server_.Set("GET /v1.41/containers/old/json", {200, {R"({"Id":"old","Image":"sha256:ran"})"}});
+  server_.Set("GET /v1.41/images/sha256:ran/json", {200, {R"({"Id":"sha256:ran"})"}});
+  rules_.replaced_image = "shop:search";
+  Open();
+  EXPECT_EQ(Ask("GET", "/v1.41/images/shop:search/json").body, R"({"Id":"sha256:ran"})");
+  EXPECT_EQ(Ask("GET", "/v1.41/images/other/json").status_code, 404);
+}
+
 TEST_F(EngineGuardTest, ADryRunOnlyCreatesAndRemovesItsStandIn) {
   server_.Set("POST /v1.41/containers/create", {201, {R"({"Id":"new"})"}});
   rules_.dry_run_image = "sha256:abc";
