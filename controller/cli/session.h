@@ -73,6 +73,13 @@ class Session {
   void set_watch_deadline(std::chrono::steady_clock::time_point at) { watch_deadline_ = at; }
   std::chrono::steady_clock::time_point watch_deadline() const { return watch_deadline_; }
 
+  // Of a data move that this command has made of running nodes.
+  struct MoveDowntime {
+    Time began;
+    std::optional<Millis> length = {};  // once they serve again
+  };
+  std::optional<MoveDowntime>& move_downtime() { return move_downtime_; }
+
   // --timeout, where it was given, for a stream.
   void SetDeadline(grpc::ClientContext& context) const;
 
@@ -109,6 +116,7 @@ class Session {
   Connection* const connection_;
   const local::Mode* const local_;
   std::string last_error_;
+  std::optional<MoveDowntime> move_downtime_;
   std::chrono::steady_clock::time_point watch_deadline_ =
       std::chrono::steady_clock::time_point::max();
 };

@@ -137,6 +137,32 @@ TEST(ShortScreens, TheHealthyTimeIsPlannedAndCountedDown) {
               HasSubstr("waits for os-2 to stay healthy; 40 s left"));
 }
 
+TEST(ShortScreens, AnEndingGivesTheDowntimeOfADataMoveToo) {
+  v1::Rollout rollout = Parse<v1::Rollout>(R"pb(
+    kind: ROLLOUT_KIND_UPGRADE
+    state: ROLLOUT_STATE_SUCCEEDED
+    strategy: STRATEGY_FULL
+    to_version: "2.19.4"
+    members {
+      cells {
+        column: COLUMN_STOP
+        started_at { seconds: 100 }
+      }
+      cells {
+        column: COLUMN_RECOVER
+        ended_at { seconds: 129 }
+      }
+    })pb");
+  const auto ending = [&rollout] {
+    return cli::Print(cli::RenderShortEnding(rollout, nullptr, ".", At(200), true, Millis(40'200)),
+                      At(200));
+  };
+  EXPECT_THAT(ending(),
+              HasSubstr("Search was down for 29 s. Before that, the data move caused 41 s"));
+  rollout.set_repair(true);
+  EXPECT_THAT(ending(), HasSubstr("Search is up, on 2.19.4. The data move caused 41 s"));
+}
+
 TEST(ShortScreens, ARepairShowsANodeThatRunsButIsUnhealthy) {
   const auto found = Parse<v1::PlanRepairResponse>(
       "unhealthy_nodes { summary: 'os has crashed once' cause: 'heap' }");

@@ -36,6 +36,7 @@ ONE_NODE = f"""services:
 """
 ANONYMOUS = f"{ONE_NODE}    volumes:\n      - {DATA}\n"
 NAMED = f"{ONE_NODE}    volumes:\n      - data:{DATA}\nvolumes:\n  data:\n"
+BUILT = ONE_NODE.replace(f"image: {images.reference(OLD)}", "build: .\n    image: shop:search")
 TWO_NODES = f"""services:
   opensearch: &node
     image: {images.reference(OLD)}
@@ -58,7 +59,7 @@ class MoveCase(SingleHostCase):
     def setUp(self):
         """The host is chosen by `start`."""
 
-    def start(self, project, host="h1", nodes=1):
+    def start(self, project, host="h1", nodes=1, before_up=lambda: None):
         self.enterContext(mock.patch("single_host_test.HOST", host))
         self.host, self.nodes = host, nodes
         super().setUp()
@@ -66,6 +67,7 @@ class MoveCase(SingleHostCase):
         self.file = self.directory / "docker-compose.yml"
         self.client = Cluster([f"http://{settings.host_address(host)}:{PORT}"])
         write_file(self.file, project)
+        before_up()
         self.up()
         self.seed(nodes)
 
@@ -111,7 +113,9 @@ class MoveTest(MoveCase):
         self.inside("install", "-o", "7", "-g", "8", "-m", "604", "/dev/null", f"{DATA}/a b")
         self.refuse(("plan", ".", "--to", NEW), f"+      - opensearch-data:{DATA}", "Upgrade single-host")
         self.refuse(UPGRADE, "add --move-data")
-        self.confirm("upgrade", ".", "--to", NEW)
+        screen = " ".join(self.confirm("upgrade", ".", "--to", NEW).split())
+        self.assertRegex(screen, r"Search was down for \d.*? Before that, the data move caused \d")
+        self.assertNotRegex(screen, "Trying which version|A trial start of")
         self.assertEqual(self.file.read_text(), NAMED.replace(" data:", " opensearch-data:").replace(OLD, NEW))
         self.assertEqual(self.inside("stat", "-c", "%u:%g %a", DATA, f"{DATA}/a b"), "1000:1000 755\n7:8 604\n")
         self.assertEqual(self.inside("printenv", "TEAM"), "search\n")
@@ -147,6 +151,48 @@ class MoveTest(MoveCase):
         self.shell(*agent, *self.shell(*agent).split()[-2:])
         run([BIN / "drover", "--address", drover.TARGET, "repair", "move", "--yes"], timeout=900)
         self.assert_survives_compose(OLD)
+
+
+class SameImageTest(MoveCase):
+    def build(self, version):
+        write_file(self.directory / "Dockerfile", f"FROM {images.reference(version)}\nLABEL shop=search\n")
+        self.shell("docker", "build", "-t", "shop:search", ".")
+
+    def start_built(self):
+        """The tag then names NEW."""
+        self.start(BUILT, before_up=lambda: self.build(OLD))
+        self.shell("docker", "tag", "shop:search", "shop:previous")
+        self.addCleanup(self.shell, "docker", "rmi", "-f", "shop:search", "shop:previous")
+        self.build(NEW)
+
+    def move(self):
+        image = self.containers()["opensearch"]["Image"]
+        output = self.expect(self.drover(*MOVE), 0)
+        self.assertNotIn("trial", output)
+        self.assertEqual(self.containers()["opensearch"]["Image"], image)
+        self.assert_cluster(OLD)
+
+    def test_a_built_image_whose_tag_has_moved(self):
+        self.start_built()
+        self.move()
+        self.expect(self.drover("upgrade", ".", "--to", NEW, "--from-files", "--yes", "--accept-downtime"), 0)
+        self.assert_cluster(NEW)
+
+    def test_an_upgrade_from_files_moves_the_data_first(self):
+        self.start_built()
+        upgrade = (*UPGRADE, "--from-files")
+        self.refuse(upgrade, "First, move the data", "add --move-data")
+        self.assertNotIn("D1", self.expect(self.drover(*upgrade, "--move-data"), 0))
+        self.assert_cluster(NEW)
+        self.expect(self.drover("rollback", ".", "--yes"), 0)
+        self.assert_cluster(OLD)
+
+    def test_a_stopped_node_whose_file_names_a_missing_image(self):
+        self.start(ONE_NODE, "h2")
+        self.shell(*self.compose, "stop")
+        write_file(self.file, ONE_NODE.replace(OLD, "2.99.0"))
+        self.move()
+        self.assertIn(":2.99.0", self.file.read_text())
 
 
 class BadDayTest(MoveCase):

@@ -25,7 +25,7 @@ constexpr Millis kMoveConfigTimeout{60'000};
 // A node needs some space to start.
 constexpr uint64_t kFreeAfterMove = uint64_t{32} << 20;
 constexpr size_t kMoveIdLength = 12;
-constexpr int kExitBySignal = 128;
+constexpr int kFirstSignalExitCode = 128;
 
 std::string WholeMebibytes(uint64_t bytes) {
   return std::to_string((bytes + (1 << 20) - 1) >> 20) + " MiB";
@@ -148,7 +148,7 @@ class NodePlanner {
 
   Status KeepImage(const ContainerDetail& container, bool has_data_in_layer) {
     // It may have failed because another version has written the volume.
-    const bool has_failed = container.exit_code > 0 && container.exit_code < kExitBySignal;
+    const bool has_failed = container.exit_code > 0 && container.exit_code < kFirstSignalExitCode;
     if (!has_data_in_layer && (has_failed || !Ran(container))) return OkStatus();
     Status found = engine_->InspectImage(LocalImageId(engine_, container)).status();
     node_.keeps_image = found.ok();

@@ -19,8 +19,9 @@ bool WantsMove(const PlanArgs& args, const v1::Plan& plan) {
     if (!check.needs_data_move()) return false;
     wanted = true;
   }
-  // A plan with `changed` is from files, and edits none.
-  return wanted && args.kind == v1::ROLLOUT_KIND_UPGRADE && !args.adopt && !plan.has_changed() &&
+  // Without the option, `changed` means that the cluster file forbids edits.
+  const bool may_edit = args.from_files || !plan.has_changed();
+  return wanted && args.kind == v1::ROLLOUT_KIND_UPGRADE && !args.adopt && may_edit &&
          !args.wait_for_window && !ChangesNothing(plan) && ClosedWindow(plan) == nullptr;
 }
 
@@ -88,8 +89,7 @@ Exit MoveAndUpgrade(Session& session, const PlanArgs& args, const local::DataMov
 void AddMoveData(ArgParser* sub, PlanArgs& args) {
   sub->add_flag("--move-data", args.move_data,
                 "In single-host mode, first move data that is not on a named volume to one")
-      ->excludes(sub->get_option("--unattended"))
-      ->excludes(sub->get_option("--from-files"));
+      ->excludes(sub->get_option("--unattended"));
 }
 
 }  // namespace drover::cli

@@ -20,7 +20,7 @@ Lines RenderMoveFirst(Session& session, const local::DataMove& move, v1::Plan pl
 Exit MoveAndUpgrade(Session& session, const PlanArgs& args, const local::DataMove& move,
                     const v1::Plan& plan);
 
-// After --unattended and --from-files.
+// After --unattended.
 void AddMoveData(ArgParser* sub, PlanArgs& args);
 
 }  // namespace drover::cli

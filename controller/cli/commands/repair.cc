@@ -132,7 +132,10 @@ Exit ContinueRepair(Session& session, const PlanArgs& args, const local::OpenWor
 Exit StartRepair(Session& session, const RepairArgs& args, const v1::Plan& plan) {
   const bool is_confirmed = args.yes || (args.has_moved && plan.kind() == v1::ROLLOUT_KIND_RESTART);
   if (!session.Confirm("\nStart " + plan.to_version() + " now?", is_confirmed)) {
-    session.Say(args.has_moved ? "not started" : "not started: nothing was changed");
+    session.Say(args.has_moved ? "not started: the data is on its volume, but OpenSearch is "
+                                 "stopped. To continue: drover repair " +
+                                     session.local()->cluster
+                               : "not started: nothing was changed");
     return Exit::kError;
   }
   v1::StartRolloutRequest request;
@@ -147,7 +150,8 @@ Exit StartRepair(Session& session, const RepairArgs& args, const v1::Plan& plan)
 }
 
 Exit StartDownNodes(Session& session, const RepairArgs& args, const std::function<Exit()>& next) {
-  session.Say("Trying which version starts, on a copy of the metadata…", Tone::kDim);
+  if (!args.is_discovered)
+    session.Say("Trying which version starts, on a copy of the metadata…", Tone::kDim);
   v1::PlanRepairResponse response;
   const grpc::Status status = AskForRepair(session, args, false, response);
   if (!status.ok()) return session.Fail(status);
@@ -173,9 +177,13 @@ Exit StartDownNodes(Session& session, const RepairArgs& args, const std::functio
 
 Exit RunMoveAndThen(Session& session, RepairArgs args, const local::DataMove& move,
                     const std::function<Exit()>& next) {
+  if (args.is_discovered)
+    session.move_downtime() = Session::MoveDowntime{session.env().clock->Now()};
   if (const Status moved = local::RunDataMove(session, move); !moved.ok())
     return session.Fail(moved);
   args.has_moved = true;
+  // The plan of a move promises the same version. Another would skip the checks of an upgrade.
+  if (move.choices.front().volume.empty()) args.yes = false;
   args.to.clear();
   return StartDownNodes(session, args, next);
 }
@@ -275,8 +283,6 @@ grpc::Status DiagnoseNodes(Session& session, const PlanArgs& args,
 Exit MoveAndStart(Session& session, const PlanArgs& args, const local::DataMove& move) {
   RepairArgs repair{args};
   repair.is_discovered = true;
-  // A start of another version would skip the checks of the upgrade.
-  repair.yes = false;
   return RunMoveAndThen(session, repair, move, [] { return Exit::kOk; });
 }
 

@@ -81,6 +81,15 @@ class RolloutWatch {
     return !options_.resumed_at || rollout_.sequence() > *options_.resumed_at;
   }
 
+  // It ends with the repair that follows the move.
+  std::optional<Millis> DowntimeOfMove() {
+    auto& move = session_.move_downtime();
+    if (!move) return std::nullopt;
+    if (const auto end = RecoveredAt(rollout_); end && rollout_.repair())
+      move->length = Span(move->began, *end);
+    return move->length;
+  }
+
   Exit Finish() {
     if (session_.options().format == Format::kJson || session_.options().format == Format::kYaml) {
       session_.Show(rollout_, {});
@@ -89,8 +98,9 @@ class RolloutWatch {
     const View view = session_.ErrView();
     if (is_short_) {
       session_.SayLines({Line()});
-      session_.SayLines(RenderShortEnding(
-          rollout_, cluster, view.in_fleet ? "" : session_.local()->path, view, without_pause_));
+      session_.SayLines(RenderShortEnding(rollout_, cluster,
+                                          view.in_fleet ? "" : session_.local()->path, view,
+                                          without_pause_, DowntimeOfMove()));
       return ExitOf(rollout_);
     }
     if (!output_.has_screen()) {

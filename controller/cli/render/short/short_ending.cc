@@ -38,21 +38,24 @@ std::optional<Millis> DowntimeOf(const v1::Rollout& rollout) {
   // A rollback or a repair may have found the cluster down.
   if (rollout.strategy() != v1::STRATEGY_FULL || !rollout.undoes().empty() || rollout.repair())
     return std::nullopt;
-  std::optional<Time> first, last;
+  std::optional<Time> first;
   for (const v1::MemberProgress& member : rollout.members()) {
     for (const v1::Cell& cell : member.cells()) {
       if (cell.column() == v1::COLUMN_STOP && cell.has_started_at()) {
         first = std::min(first.value_or(Time::max()), ToTime(cell.started_at()));
       }
-      if (cell.column() == v1::COLUMN_RECOVER && cell.has_ended_at()) {
-        last = std::max(last.value_or(Time::min()), ToTime(cell.ended_at()));
-      }
     }
   }
+  const std::optional<Time> last = RecoveredAt(rollout);
   return first && last ? std::optional(Span(*first, *last)) : std::nullopt;
 }
 
-std::string SuccessInWords(const v1::Rollout& rollout, bool without_pause) {
+std::string InWholeSeconds(Millis span) {
+  return Brief(std::chrono::ceil<std::chrono::seconds>(span));
+}
+
+std::string SuccessInWords(const v1::Rollout& rollout, bool without_pause,
+                           std::optional<Millis> move_downtime) {
   const std::string& version = rollout.to_version();
   std::string text = rollout.repair()                              ? "Search is up, on " + version
                      : !rollout.reverts().empty()                  ? "Reverted the rollback"
@@ -64,7 +67,11 @@ std::string SuccessInWords(const v1::Rollout& rollout, bool without_pause) {
                                              : "Restarted";
   text += rollout.problems().empty() ? "." : ", but not everything works.";
   if (const std::optional<Millis> down = DowntimeOf(rollout); down && without_pause) {
-    text += " Search was down for " + Brief(std::chrono::ceil<std::chrono::seconds>(*down)) + ".";
+    text += " Search was down for " + InWholeSeconds(*down) + ".";
+  }
+  if (move_downtime) {
+    text += (rollout.repair() ? " The data move caused " : " Before that, the data move caused ") +
+            InWholeSeconds(*move_downtime) + " of downtime.";
   }
   const v1::OutcomeSummary& summary = rollout.summary();
   if (!summary.has_documents() || summary.indexes() == 0) return text;
@@ -221,13 +228,25 @@ bool HasReachedTarget(const v1::Rollout& rollout) {
          rollout.state() == v1::ROLLOUT_STATE_ROLLED_BACK;
 }
 
+std::optional<Time> RecoveredAt(const v1::Rollout& rollout) {
+  std::optional<Time> last;
+  for (const v1::MemberProgress& member : rollout.members()) {
+    for (const v1::Cell& cell : member.cells()) {
+      if (cell.column() == v1::COLUMN_RECOVER && cell.has_ended_at())
+        last = std::max(last.value_or(Time::min()), ToTime(cell.ended_at()));
+    }
+  }
+  return last;
+}
+
 Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
-                        const std::string& path, const View& given, bool without_pause) {
+                        const std::string& path, const View& given, bool without_pause,
+                        std::optional<Millis> move_downtime) {
   const View view = WithServiceNames(given, rollout.members());
   Lines out;
   if (HasReachedTarget(rollout)) {
     const Tone tone = rollout.problems().empty() ? Tone::kGood : Tone::kWarn;
-    AppendWrapped(out, SuccessInWords(rollout, without_pause), 0, tone, view);
+    AppendWrapped(out, SuccessInWords(rollout, without_pause, move_downtime), 0, tone, view);
   } else {
     const std::string subject = view.in_fleet ? rollout.cluster() : "Search";
     if (IsOnlySlow(rollout, cluster, view.now)) {

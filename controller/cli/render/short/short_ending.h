@@ -3,6 +3,7 @@
 #ifndef DROVER_CONTROLLER_CLI_RENDER_SHORT_SHORT_ENDING_H_
 #define DROVER_CONTROLLER_CLI_RENDER_SHORT_SHORT_ENDING_H_
 
+#include <optional>
 #include <string>
 
 #include "controller/cli/control.h"
@@ -13,12 +14,16 @@ namespace drover::cli {
 // Whether the rollout has done what was asked.
 bool HasReachedTarget(const v1::Rollout& rollout);
 
+// When the last node had opened its shards; nothing if none has.
+std::optional<Time> RecoveredAt(const v1::Rollout& rollout);
+
 // `cluster` is not read after a success.
 // `path` is the project's as the user typed it, if this is its newest rollout; otherwise empty.
 // The times of the steps give the downtime only if the rollout is known to have run
-// `without_pause`.
+// `without_pause`. `move_downtime` is that of a data move by the same command.
 Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
-                        const std::string& path, const View& view, bool without_pause = false);
+                        const std::string& path, const View& view, bool without_pause = false,
+                        std::optional<Millis> move_downtime = {});
 
 }  // namespace drover::cli
 
