@@ -162,7 +162,7 @@ void AddOperators(ArgParser& app, Command& selected) {
   OnRun(group->add_subcommand("ls", "List certificates, including expired and revoked ones"),
         selected, std::make_shared<NoArgs>(), &List);
   ArgParser* revoke = group->add_subcommand("revoke", "Revoke a user's certificate");
-  AddName(revoke, "name", args->name, "OPERATOR", "Whose");
+  AddName(revoke, "name", args->name, "OPERATOR", "User name");
   revoke->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(revoke, selected, args, &Revoke);
 }

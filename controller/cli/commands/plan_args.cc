@@ -143,9 +143,13 @@ void AddDowntime(ArgParser* sub, PlanArgs& args) {
 }
 
 void AddMinHealthyTime(ArgParser* sub, PlanArgs& args) {
-  sub->add_option("--min-healthy-time", args.min_healthy_time,
-                  "How long the first data node must serve before the rollout continues (default: "
-                  "10m if unattended, rules.min_healthy_time in a rolling upgrade, otherwise 0s)")
+  sub->add_option(
+         "--min-healthy-time", args.min_healthy_time,
+         std::string(
+             "How long the first data node must serve before the rollout continues (default: ") +
+             (args.kind == v1::ROLLOUT_KIND_RESTART ? "0s)"
+                                                    : "10m if unattended, rules.min_healthy_time "
+                                                      "in a rolling upgrade, otherwise 0s)"))
       ->type_name("DURATION")
       ->check([](const std::string& text) {
         return ParseDuration(text) ? std::string() : "expected a duration such as 0s, 90s or 5m";
@@ -172,8 +176,10 @@ void AddOutsideWindow(ArgParser* sub, PlanArgs& args) {
                 "Start even if the rollout does not fit into an open maintenance window")
       ->needs(sub->get_option("--reason"));
   sub->add_flag("--wait-for-window", args.wait_for_window,
-                "Take the snapshot and pull the images now, and stop nodes in the next "
-                "maintenance window")
+                args.backup_only
+                    ? "Stop the nodes in the next maintenance window"
+                    : "Take the snapshot and pull the images now, and stop nodes in the next "
+                      "maintenance window")
       ->excludes(sub->get_option(kOutsideWindow));
 }
 
