@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "controller/model/version.h"
+#include "controller/opensearch/analysis_files.h"
 #include "controller/opensearch/parse/json_access.h"
 
 namespace drover::opensearch {
@@ -181,6 +182,7 @@ Inspection InspectCluster(RestClient& client, const rollout::ClusterObservation&
   inspection.search_contexts = ReadSearchContexts(client);
   inspection.nmslib_indices = FindNmslib(client, seen);
   inspection.nmslib_templates = FindNmslibTemplates(client);
+  inspection.analysis_files = TestAnalysisFiles(client, seen);
   if (client.spec().tls.client_certificate.empty()) return inspection;
   inspection.admin = IsAdmin(client);
   inspection.certificates =

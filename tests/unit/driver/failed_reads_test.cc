@@ -25,6 +25,7 @@ std::set<std::string> HarmlessFailures() {
       // Without progress figures a rollout waits longer before it retries a recovery.
       "GET /_recovery",
       // Only for the templates before 3.x, which is not this target. Else P11 is not checked.
+      // P51 warns.
       "GET /_cluster/state/metadata",
       // P2 still blocks for a red index, without the reason.
       "POST /_cluster/allocation/explain",
