@@ -344,8 +344,10 @@ struct LiveEffects::Performer {
       return opensearch::RefillFromSnapshot(api, order);
     });
   }
-  void operator()(const rollout::RetryFailedShards&) {
-    Call([](opensearch::ClusterApi& api) { return api.RetryFailedShards(); });
+  void operator()(const rollout::RetryFailedShards& retry) {
+    Call([retry](opensearch::ClusterApi& api) {
+      return retry.only_unassigned ? api.RetryUnassignedShards() : api.RetryFailedShards();
+    });
   }
   void operator()(const rollout::AddVotingExclusion& add) {
     Call([add](opensearch::ClusterApi& api) { return api.AddVotingExclusions(add.nodes); });

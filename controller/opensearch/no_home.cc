@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -142,22 +143,36 @@ std::map<Key, std::string> Situations(const ClusterObservation& cluster) {
 }
 
 // The innermost exception of the shard's failure, or else what a node has against it.
-std::string CauseOfRed(const json& answer) {
+std::string CauseOf(const json& answer, const ShardView& copy) {
   constexpr std::string_view kNested = "nested: ";
   std::string details = Text(At(answer, {"unassigned_info", "details"}));
   details.erase(details.find_last_not_of("; ") + 1);
   if (const size_t at = details.rfind(kNested); at != std::string::npos)
     return details.substr(at + kNested.size());
+  if (copy.retries_exhausted) return details;
   for (const json& node : At(answer, {"node_allocation_decisions"})) {
     std::string store = Text(At(node, {"store", "store_exception", "reason"}));
     if (!store.empty()) return store;
     for (const json& said : At(node, {"deciders"})) {
-      const bool is_cause =
-          Text(At(said, {"decision"})) == "NO" && Text(At(said, {"decider"})) != "max_retry";
-      if (is_cause) return Text(At(said, {"explanation"}));
+      const std::string decider = Text(At(said, {"decider"}));
+      if (Text(At(said, {"decision"})) == "NO" && decider != "max_retry" && decider != kSameShard)
+        return Text(At(said, {"explanation"}));
     }
   }
   return details;
+}
+
+std::string Explanation(const json& answer, const ClusterObservation& cluster,
+                        const ShardView& copy) {
+  std::string cause = CauseOf(answer, copy);
+  for (const NodeView& node : cluster.nodes) {
+    const size_t at = cause.find("[" + node.id + "]");
+    if (at != std::string::npos) cause.replace(at + 1, node.id.size(), node.name);
+  }
+  if (cause.size() > kMostWords) cause = cause.substr(0, kMostWords) + " …";
+  // The summary would only say that no node may take it.
+  if (copy.retries_exhausted && !cause.empty()) return cause;
+  return Text(At(answer, {"allocate_explanation"})) + (cause.empty() ? "" : ": " + cause);
 }
 
 // False where no further question makes sense.
@@ -180,14 +195,28 @@ bool AskWhy(RestClient& client, const ClusterObservation& cluster, ShardView& co
   return true;
 }
 
+// One copy of each of the first indexes that have one, its primary if possible.
+bool AskWhyExhausted(RestClient& client, ClusterObservation& cluster,
+                     std::chrono::steady_clock::time_point until) {
+  std::set<std::string> asked;
+  for (const bool primary : {true, false}) {
+    for (ShardView& copy : cluster.shards) {
+      if (!copy.retries_exhausted || copy.primary != primary) continue;
+      if (asked.size() == kMostRedIndexes) return true;
+      if (!asked.insert(copy.index).second) continue;
+      if (!AskWhy(client, cluster, copy) || std::chrono::steady_clock::now() >= until) return false;
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 void ReadExplanation(const json& answer, const ClusterObservation& cluster, ShardView& copy) {
   if (Text(At(answer, {"current_state"})) != "unassigned") return;
+  copy.explanation = Explanation(answer, cluster, copy);
   if (copy.primary) {
-    std::string cause = CauseOfRed(answer);
-    if (cause.size() > kMostWords) cause = cause.substr(0, kMostWords) + " …";
-    copy.no_home = Text(At(answer, {"allocate_explanation"})) + (cause.empty() ? "" : ": " + cause);
+    copy.no_home = copy.explanation;
     return;
   }
   if (Text(At(answer, {"can_allocate"})) != "no") return;
@@ -216,18 +245,17 @@ void ReadExplanation(const json& answer, const ClusterObservation& cluster, Shar
 
 void AddNoHome(RestClient& client, ClusterObservation& cluster) {
   const rollout::HealthView& health = cluster.health;
-  const int moving =
-      health.initializing + health.relocating + health.in_flight_fetch + health.delayed_unassigned;
-  if (health.status == "green" || moving > 0) return;
-  const std::map<Key, std::string> situations = Situations(cluster);
+  if (health.status == "green") return;
   const auto until = std::chrono::steady_clock::now() + kMostTime;
+  bool asks = AskWhyExhausted(client, cluster, until);
+  if (health.initializing + health.relocating + health.in_flight_fetch > 0) return;
+  const std::map<Key, std::string> situations = Situations(cluster);
   std::map<std::pair<std::string, bool>, ShardView> answers;  // by situation, search replicas apart
-  bool asks = true;
   std::vector<std::string> red = rollout::RedIndexes(cluster);
   red.resize(std::min(red.size(), kMostRedIndexes));
   for (ShardView& copy : cluster.shards) {
     if (copy.state != ShardState::kUnassigned || !copy.primary) continue;
-    if (asks && std::erase(red, copy.index) > 0)
+    if (asks && std::erase(red, copy.index) > 0 && copy.explanation.empty())
       asks = AskWhy(client, cluster, copy) && std::chrono::steady_clock::now() < until;
   }
   for (ShardView& copy : cluster.shards) {
@@ -237,7 +265,7 @@ void AddNoHome(RestClient& client, ClusterObservation& cluster) {
     if (known == answers.end()) {
       asks = asks && answers.size() < kMostQuestions && std::chrono::steady_clock::now() < until;
       if (!asks) continue;
-      asks = AskWhy(client, cluster, copy);
+      if (copy.explanation.empty()) asks = AskWhy(client, cluster, copy);
       known = answers.emplace(key, copy).first;
     }
     copy.no_home = known->second.no_home;

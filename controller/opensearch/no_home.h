@@ -13,7 +13,9 @@ namespace drover::opensearch {
 // shard moves: one question after the other, and not many, as the elected cluster manager works out
 // each answer over all shards. Copies in the same situation share an answer; what none was asked
 // for stays empty, and so does all where the user may not ask. One primary of each of the first red
-// indexes gets the reason why it is unassigned, even if that may pass.
+// indexes gets the reason why it is unassigned, even if that may pass. Each copy that was asked
+// about gets ShardView::explanation; so do a few whose retries are exhausted, even while shards
+// move.
 void AddNoHome(RestClient& client, rollout::ClusterObservation& cluster);
 
 // Reads an answer of _cluster/allocation/explain into `copy`, which is unassigned. It has no home

@@ -78,7 +78,8 @@ std::string StatePath() {
   for (const char* group :
        {"version", "uuid", "creation_date", "hidden", "number_of_shards", "number_of_replicas",
         "number_of_search_replicas", "auto_expand_replicas", "routing", "write", "blocks", "codec",
-        "replication", "remote_store", "store", "knn*", "plugins.replication"}) {
+        "replication", "remote_store", "store", "knn*", "plugins.replication",
+        "allocation.max_retries"}) {
     path += std::string(",metadata.indices.*.settings.index.") + group;
   }
   for (const char* kind : {"templates.*", "index_template.index_template.*.template",
@@ -87,8 +88,9 @@ std::string StatePath() {
       path += std::string(",metadata.") + kind + ".settings.index." + group;
     }
   }
-  for (const char* field : {"state", "primary", "searchOnly", "node", "relocating_node",
-                            "unassigned_info.reason", "unassigned_info.allocation_status"}) {
+  for (const char* field :
+       {"state", "primary", "searchOnly", "node", "relocating_node", "unassigned_info.reason",
+        "unassigned_info.allocation_status", "unassigned_info.failed_attempts"}) {
     path += std::string(",routing_table.indices.*.shards.*.") + field;
   }
   return path;
@@ -261,7 +263,7 @@ StatusOr<rollout::ClusterObservation> ObserveCluster(RestClient& client, bool ga
   }
   cluster.endpoints = ReadIdentities(client, survey.identities);
   Answers answers(std::move(survey.answers));
-  cluster.health = ParseHealth(answers.Need(kHealth, /*also=*/408));
+  cluster.health = ParseHealthAfterEvents(answers.Need(kHealth, /*also=*/408));
   cluster.nodes = ParseNodes(answers.Need(kNodes));
   AddNodeStats(answers.Need(kStats), cluster.nodes);
   const nlohmann::json state = answers.Need(kState);

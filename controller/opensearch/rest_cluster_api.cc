@@ -170,6 +170,7 @@ class RestClusterApi final : public ClusterApi {
   }
 
   Status RetryFailedShards() override { return RetryShards(client_); }
+  Status RetryUnassignedShards() override { return opensearch::RetryUnassignedShards(client_); }
 
   StatusOr<std::string> CheckSecurityUpgrade() override {
     return opensearch::CheckSecurityUpgrade(client_);
@@ -381,7 +382,7 @@ class RestClusterApi final : public ClusterApi {
     const RestRequest request{.path = HealthPath(condition, wait), .timeout = wait + kPollMargin};
     DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.CallOnce(request, avoid_nodes));
     DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(request, answer, kTimedOut));
-    rollout::HealthView health = ParseHealth(json);
+    rollout::HealthView health = ParseHealthAfterEvents(json);
     // 408 without a health: the cluster itself ran out of time, for lack of a manager for example.
     if (health.status.empty()) return Unavailable(Message(FailureStatus(request, answer)));
     health.timed_out = health.timed_out || answer.status == kTimedOut;

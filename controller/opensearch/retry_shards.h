@@ -11,6 +11,9 @@ namespace drover::opensearch {
 // for half an hour, and `retry_failed` alone does not touch it (OpenSearch#20177).
 Status RetryShards(RestClient& client);
 
+// See ClusterApi::RetryUnassignedShards. A delayed replica that no node accepts stays delayed.
+Status RetryUnassignedShards(RestClient& client);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_RETRY_SHARDS_H_

@@ -40,6 +40,8 @@ void Simulation::RunOutward() {
 }
 
 void Simulation::PlanUndo() {
+  // Longer than recover_stall, so a rollback that sat it out for an emptied node would pause.
+  if (scenario_.undo == 1) cluster_.allocation_delay = Millis(30 * 60'000);
   for (auto& each : hosts_) {
     each->BeginUndo();
     if (scenario_.external_files) each->Deliver(WantedImage(kOldVersion), kOldVersion);

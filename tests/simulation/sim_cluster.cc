@@ -13,7 +13,6 @@ using rollout::ShardState;
 constexpr char kAllocation[] = "cluster.routing.allocation.enable";
 constexpr Millis kElection{800};
 constexpr int kArchives = 3;  // the major version that does not know a setting any more
-constexpr Millis kDelayedAllocation{60'000};  // index.unassigned.node_left.delayed_timeout
 
 bool IsOlder(const std::string& a, const std::string& b) {
   return rollout::ParseVersion(a) < rollout::ParseVersion(b);
@@ -147,7 +146,7 @@ void SimCluster::Leave(int i) {
     for (Copy& copy : shard.copies) {
       if (copy.node != i) continue;
       const bool was_primary = copy.primary;
-      copy = {-1, copy.primary, ShardState::kUnassigned, i, schedule_.now() + kDelayedAllocation,
+      copy = {-1, copy.primary, ShardState::kUnassigned, i, schedule_.now() + allocation_delay,
               0,  copy.search};
       const bool others = std::any_of(shard.copies.begin(), shard.copies.end(), [](const Copy& c) {
         return c.state == ShardState::kStarted && !c.search;
@@ -167,7 +166,7 @@ void SimCluster::Leave(int i) {
     }
     schedule_.At(elected_at_, [this] { Reroute(); });
   }
-  schedule_.After(kDelayedAllocation + Millis(1), [this] { Reroute(); });
+  schedule_.After(allocation_delay + Millis(1), [this] { Reroute(); });
   Reroute();
 }
 
@@ -182,6 +181,13 @@ void SimCluster::Reroute() {
 
 void SimCluster::RetryFailed() {
   for (Shard& shard : shards_) CancelRecoveries(shard);
+  Reroute();
+}
+
+void SimCluster::RetryUnassigned() {
+  for (Shard& shard : shards_) {
+    for (Copy& copy : shard.copies) copy.delayed_until = {};
+  }
   Reroute();
 }
 

@@ -111,6 +111,9 @@ class SimCluster {
              std::function<void(rollout::HealthView)> done);
   void Put(const rollout::Settings& settings);
   void RetryFailed();
+  void RetryUnassigned();
+  // index.unassigned.node_left.delayed_timeout, for nodes that leave from now on.
+  Millis allocation_delay{60'000};
   void Exclude(const std::vector<std::string>& names);
   void ClearExclusions();
 

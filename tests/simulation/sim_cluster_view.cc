@@ -59,6 +59,9 @@ rollout::HealthView SimCluster::Health() const {
       health.active_primary_shards += started && copy.primary ? 1 : 0;
       health.initializing += copy.state == ShardState::kInitializing ? 1 : 0;
       health.unassigned += copy.state == ShardState::kUnassigned ? 1 : 0;
+      const bool is_delayed = copy.state == ShardState::kUnassigned && !copy.primary &&
+                              copy.delayed_until > schedule_.now();
+      health.delayed_unassigned += is_delayed ? 1 : 0;
       if (started) continue;
       if (copy.primary && !shard.is_new) {
         health.status = "red";

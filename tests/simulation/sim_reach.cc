@@ -240,8 +240,10 @@ struct SimReach::Performer {
       cluster.RestoreIndices(order.indices, order.global_state, order.rest);
     });
   }
-  void operator()(const rollout::RetryFailedShards&) {
-    Change([](SimCluster& cluster) { cluster.RetryFailed(); });
+  void operator()(const rollout::RetryFailedShards& retry) {
+    Change([retry](SimCluster& cluster) {
+      retry.only_unassigned ? cluster.RetryUnassigned() : cluster.RetryFailed();
+    });
   }
   void operator()(const rollout::AddVotingExclusion& add) {
     Change([add](SimCluster& cluster) { cluster.Exclude(add.nodes); });

@@ -54,6 +54,13 @@ rollout::HealthView ParseHealth(const nlohmann::json& answer) {
   return health;
 }
 
+rollout::HealthView ParseHealthAfterEvents(const nlohmann::json& answer) {
+  rollout::HealthView health = ParseHealth(answer);
+  // After a timeout, the task has left the queue.
+  if (!health.timed_out && health.pending_tasks > 0) --health.pending_tasks;
+  return health;
+}
+
 void AddClusterSettings(const nlohmann::json& answer, rollout::ClusterObservation& cluster) {
   Flatten(At(answer, {"persistent"}), "", cluster.persistent_settings);
   Flatten(At(answer, {"transient"}), "", cluster.transient_settings);

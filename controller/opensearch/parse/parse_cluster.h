@@ -14,6 +14,8 @@ namespace drover::opensearch {
 // GET /_cluster/health, answered with 200 or (timed out) with 408. An empty status means that the
 // answer was none.
 rollout::HealthView ParseHealth(const nlohmann::json& answer);
+// The same for a request with wait_for_events, which OpenSearch runs as a task and counts too.
+rollout::HealthView ParseHealthAfterEvents(const nlohmann::json& answer);
 
 // GET /_cluster/settings?flat_settings=true&include_defaults=true: persistent, transient and the
 // effective low disk watermark.

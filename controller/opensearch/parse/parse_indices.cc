@@ -48,8 +48,15 @@ ShardState ParseState(const std::string& state) {
   return ShardState::kUnassigned;
 }
 
-ShardView ParseShard(const std::string& index, const std::string& number,
-                     const nlohmann::json& copy) {
+int64_t MaxRetries(const nlohmann::json& state, const std::string& index) {
+  constexpr int64_t kDefault = 5;
+  const nlohmann::json& value = At(state, {"metadata", "indices", index.c_str(), "settings",
+                                           "index", "allocation", "max_retries"});
+  return value.is_null() ? kDefault : Integer(value);
+}
+
+ShardView ParseShard(const nlohmann::json& state, const std::string& index,
+                     const std::string& number, const nlohmann::json& copy) {
   ShardView shard;
   shard.index = index;
   shard.shard = static_cast<int>(Integer(nlohmann::json(number)));
@@ -60,6 +67,9 @@ ShardView ParseShard(const std::string& index, const std::string& number,
   shard.relocating_node_id = Text(At(copy, {"relocating_node"}));
   shard.unassigned_reason = Text(At(copy, {"unassigned_info", "reason"}));
   shard.allocation_status = Text(At(copy, {"unassigned_info", "allocation_status"}));
+  const int64_t failures = Integer(At(copy, {"unassigned_info", "failed_attempts"}));
+  shard.retries_exhausted = shard.state == ShardState::kUnassigned && failures > 0 &&
+                            failures >= MaxRetries(state, index);
   return shard;
 }
 
@@ -133,7 +143,8 @@ std::vector<ShardView> ParseShards(const nlohmann::json& state) {
   std::vector<ShardView> shards;
   for (const auto& [index, routing] : At(state, {"routing_table", "indices"}).items()) {
     for (const auto& [number, copies] : At(routing, {"shards"}).items()) {
-      for (const nlohmann::json& copy : copies) shards.push_back(ParseShard(index, number, copy));
+      for (const nlohmann::json& copy : copies)
+        shards.push_back(ParseShard(state, index, number, copy));
     }
   }
   return shards;

@@ -54,12 +54,13 @@ struct VerdictEffect {
         why + std::to_string(wait.reasons.size()) + "/" + (wait.for_recovery ? recovered : "");
     const bool allocates = wait.for_recovery && gate.first_pass && !e.plan().StopsAll();
     if (allocates && MayRecoverIfAsked(cluster) && BeginsCopiesAnew(e, mark, cluster)) return;
+    const std::string explanation = wait.for_recovery ? ExplainUnassigned(e, cluster) : "";
     if (e.Stalled(mark, limit)) {
-      return Pause(e, why + "; nothing changed for " + FormatDuration(limit));
+      return Pause(e, why + "; nothing changed for " + FormatDuration(limit) + explanation);
     }
     ReturnToPending();
-    e.WaitFor(kOwnSlot, "a safe stop: " + why + " (rule: " + rule + ")", RecoverUntil(e),
-              {WaitKind::kGate});
+    e.WaitFor(kOwnSlot, "a safe stop: " + why + explanation + " (rule: " + rule + ")",
+              RecoverUntil(e), {WaitKind::kGate});
     e.RetryLater(kOwnSlot, GateInterval(e));
   }
 

@@ -240,7 +240,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     // A single node whose indexes have replicas never turns green.
     HealthCondition whole{e.NodesWithout({}), e.r().NodeCount() == 1 ? "yellow" : "green", true,
                           true};
-    e.Do(kOwnSlot, "recovered", AwaitHealth{whole, kRecoverWait, {}});
+    e.Do(kOwnSlot, "recovered", AwaitHealth{whole, HealthWaitOfRecovery(e, batch), {}});
   }
 }
 

@@ -22,7 +22,8 @@ async def health(cluster: PlayedCluster, query: dict[str, str]) -> tuple[int, di
     while True:
         seen = cluster.health()
         if cluster.fits(seen, query):
-            return 200, seen
+            # A request that waits for events is a task itself.
+            return 200, {**seen, "number_of_pending_tasks": int("wait_for_events" in query)}
         if time.monotonic() >= until:
             return 408, {**seen, "timed_out": True}
         await asyncio.sleep(LOOKS)

@@ -44,7 +44,7 @@ TEST(AwaitHealth, AsksTheClusterToWait) {
   EXPECT_EQ(health->initializing, 2);
   EXPECT_EQ(health->unassigned, 3);
   EXPECT_EQ(health->delayed_unassigned, 5);
-  EXPECT_EQ(health->pending_tasks, 6);
+  EXPECT_EQ(health->pending_tasks, 5) << "the sixth is this request";
   EXPECT_EQ(health->in_flight_fetch, 7);
   ASSERT_EQ(server.requests().size(), 1U);
   EXPECT_THAT(server.requests()[0].target,

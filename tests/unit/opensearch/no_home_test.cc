@@ -219,5 +219,33 @@ TEST(AddNoHome, ARedIndexGetsItsRootCauseFromOneRequest) {
   EXPECT_EQ(primary.no_home, "cannot allocate: no such box");
 }
 
+TEST(AddNoHome, ACopyThatWasGivenUpIsExplainedEvenWhileOthersMove) {
+  json answer = Answer({Says("id-1", "max_retry"), Says("id-2", "awareness")});
+  answer["unassigned_info"]["details"] = "failed shard on node [id-2]: Failed to build synonyms";
+  HttpServer server([text = answer.dump()](const SeenRequest&) { return Reply{200, text}; });
+  RestClient client(SpecOf({server.url()}), {});
+  ClusterObservation cluster = ManyShards(20);
+  cluster.nodes[1].name = "os-2";
+  cluster.health.initializing = 1;
+  for (ShardView& copy : cluster.shards)
+    copy.retries_exhausted = copy.state == ShardState::kUnassigned;
+  AddNoHome(client, cluster);
+  EXPECT_EQ(std::ranges::find_if(cluster.shards, &ShardView::retries_exhausted)->explanation,
+            "failed shard on node [os-2]: Failed to build synonyms");
+  EXPECT_EQ(server.Count(kExplain), 1);
+}
+
+TEST(AddNoHome, ADelayedReplicaIsExplained) {
+  json answer = Answer({Says("id-1", "same_shard")}, "allocation_delayed");
+  answer["allocate_explanation"] = "still waiting 29.6m for the departed node";
+  HttpServer server([text = answer.dump()](const SeenRequest&) { return Reply{200, text}; });
+  RestClient client(SpecOf({server.url()}), {});
+  ClusterObservation cluster = ManyShards(1);
+  cluster.health.delayed_unassigned = 1;
+  AddNoHome(client, cluster);
+  EXPECT_EQ(cluster.shards.back().explanation, "still waiting 29.6m for the departed node");
+  EXPECT_EQ(Unexplained(cluster), 1) << "a node can hold it";
+}
+
 }  // namespace
 }  // namespace drover::opensearch

@@ -75,6 +75,12 @@ class Observe : public ::testing::TestWithParam<const char*> {
 INSTANTIATE_TEST_SUITE_P(Versions, Observe,
                          ::testing::Values("1.3.20", "2.17.1", "2.19.1", "3.8.0"));
 
+// The recorded nodes were idle, and count the request that waits for events.
+TEST_P(Observe, DoesNotCountItsOwnRequestAsAPendingTask) {
+  ASSERT_EQ(ReadRecorded(GetParam(), "health").body["number_of_pending_tasks"], 1);
+  EXPECT_EQ(cluster_.health.pending_tasks, 0);
+}
+
 TEST_P(Observe, KnowsWhoAnswers) {
   ASSERT_THAT(cluster_.endpoints, SizeIs(1));
   EXPECT_EQ(cluster_.endpoints[0].url, server_.url());

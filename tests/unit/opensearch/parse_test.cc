@@ -262,6 +262,26 @@ TEST(ParseIndices, ReadsWhenAnIndexWasMade) {
   EXPECT_FALSE(indices[1].created_at.has_value());
 }
 
+TEST(ParseHealth, ARequestThatTimedOutIsNoLongerAPendingTask) {
+  const auto answer = ParseJson(R"({"status":"red","timed_out":true,"number_of_pending_tasks":1})");
+  EXPECT_EQ(ParseHealthAfterEvents(answer).pending_tasks, 1);
+}
+
+TEST(ParseShards, RetriesAreExhaustedAtTheLimitOfTheIndex) {
+  const auto is_exhausted = [](int attempts, const std::string& settings) {
+    nlohmann::json state = ParseJson(
+        R"({"routing_table":{"indices":{"a":{"shards":{"0":[{"state":"UNASSIGNED"}]}}}}})");
+    state["routing_table"]["indices"]["a"]["shards"]["0"][0]["unassigned_info"]["failed_attempts"] =
+        attempts;
+    state["metadata"]["indices"]["a"]["settings"]["index"] = ParseJson(settings);
+    return ParseShards(state).at(0).retries_exhausted;
+  };
+  EXPECT_FALSE(is_exhausted(4, "{}"));
+  EXPECT_TRUE(is_exhausted(5, "{}"));
+  EXPECT_FALSE(is_exhausted(5, R"({"allocation":{"max_retries":"10"}})"));
+  EXPECT_FALSE(is_exhausted(0, R"({"allocation":{"max_retries":"0"}})"));
+}
+
 TEST(ParseHealth, IsEmptyForAnError) {
   EXPECT_EQ(ParseHealth(ParseJson(R"({"error":{"type":"t"},"status":503})")).status, "");
 }

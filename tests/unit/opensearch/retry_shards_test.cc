@@ -1,5 +1,7 @@
 #include <gmock/gmock.h>
 
+#include <set>
+
 #include "tests/unit/opensearch/helpers.h"
 
 namespace drover::opensearch {
@@ -48,6 +50,63 @@ TEST_F(RetryShardsTest, AsksForNothingWhereTheClusterDoesNotSayWhatRecovers) {
   routing_ = "";
   EXPECT_FALSE(ApiOf(SpecOf({server_.url()}))->RetryFailedShards().ok());
   EXPECT_EQ(server_.Count("POST /_cluster/reroute"), 0);
+}
+
+// Shards 0 and 1 of "logs" have their primaries on n1 and a delayed replica. n2 is empty, and n3
+// recovers a copy of shard 2.
+class DelayedReplicasTest : public ::testing::Test {
+ protected:
+  using json = nlohmann::json;
+
+  Reply Answer(const SeenRequest& seen) {
+    if (seen.target.starts_with("/_nodes")) {
+      return {200,
+              R"({"nodes":{"n1":{"name":"a","roles":["data"]},"n2":{"name":"b","roles":["data"]},
+                                "n3":{"name":"c","roles":["data"]},"n4":{"name":"d","roles":[]}}})"};
+    }
+    if (seen.method == "GET") {
+      const json primary = {{"state", "STARTED"}, {"primary", true}, {"node", "n1"}};
+      const json delayed = {{"state", "UNASSIGNED"}, {"unassigned_info", {{"delayed", true}}}};
+      const json recovering = {{"state", "INITIALIZING"}, {"node", "n3"}};
+      json state;
+      state["routing_table"]["indices"]["logs"]["shards"] = {
+          {"0", json::array({primary, delayed})},
+          {"1", json::array({primary, delayed})},
+          {"2", json::array({primary, recovering})}};
+      return {200, state.dump()};
+    }
+    EXPECT_THAT(seen.target, ::testing::StartsWith("/_cluster/reroute?")) << "no setting changes";
+    json answer = json::object();
+    const json body = json::parse(seen.body);
+    for (const json& command : body["commands"]) {
+      const json& copy = command.front();
+      const std::string place = copy["shard"].dump() + " on " + copy["node"].get<std::string>();
+      json decision = {{"decision", refused_.contains(place) ? "NO" : "THROTTLE"}};
+      answer["explanations"].push_back({{"decisions", json::array({decision})}});
+      if (seen.target.find("dry_run=true") != std::string::npos) continue;
+      EXPECT_THAT(seen.target, ::testing::Not(HasSubstr("explain")));
+      done_.push_back(command.begin().key() + " " + place);
+    }
+    return {200, answer.dump()};
+  }
+
+  Status Retry() { return ApiOf(SpecOf({server_.url()}))->RetryUnassignedShards(); }
+
+  std::set<std::string> refused_;
+  std::vector<std::string> done_;
+  HttpServer server_{[this](const SeenRequest& seen) { return Answer(seen); }};
+};
+
+TEST_F(DelayedReplicasTest, AreAllocatedAndCanceledInOneRequest) {
+  ASSERT_EQ(Retry(), OkStatus());
+  EXPECT_THAT(done_, ::testing::ElementsAre("allocate_replica 0 on n2", "cancel 0 on n2",
+                                            "allocate_replica 1 on n2", "cancel 1 on n2"));
+}
+
+TEST_F(DelayedReplicasTest, TryAnotherNodeButNeverOneWithACopy) {
+  refused_ = {"0 on n2", "1 on n2", "1 on n3"};
+  ASSERT_EQ(Retry(), OkStatus());
+  EXPECT_THAT(done_, ::testing::ElementsAre("allocate_replica 0 on n3", "cancel 0 on n3"));
 }
 
 }  // namespace

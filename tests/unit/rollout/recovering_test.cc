@@ -7,6 +7,7 @@
 namespace drover::rollout {
 namespace {
 
+using ::testing::ElementsAre;
 using testing::Harness;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -211,6 +212,188 @@ TEST_F(HungCopyTest, OneThatHasNoPlaceIsNoMatterOfAsking) {
   Run(ShardState::kUnassigned, "NODE_LEFT", false);
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_EQ(asked, 0);
+}
+
+// One copy of the index "products" stays unassigned once `from` holds, until `cured_by_retry`.
+class UnassignedCopyTest : public ::testing::Test {
+ protected:
+  void Start(Plan plan, bool primary, MemberStep from = MemberStep::kRecovered) {
+    h = std::make_unique<Harness>(std::move(plan));
+    copy = testing::CopyOf("products", primary);
+    h->override = [this, from](const Outstanding& action) -> std::optional<EventBody> {
+      const MemberState& first = h->rollout().members.front();
+      if (!since && first.step == from && h->rollout().phase == Phase::kRolling) since = h->now();
+      if (!since || is_cured) return std::nullopt;
+      if (const auto* retry = std::get_if<RetryFailedShards>(&action.action)) {
+        retries.push_back(retry->only_unassigned);
+        is_cured = cured_by_retry;
+        waited = h->now() - *since;
+      }
+      const auto* await = std::get_if<AwaitHealth>(&action.action);
+      if (await != nullptr && !await->condition.status.empty()) {
+        h->Advance(await->timeout);
+        HealthView health = Now().cluster.health;
+        health.timed_out = true;
+        return HealthSeen{action.id, health, ""};
+      }
+      const auto* observe = std::get_if<ObserveWorld>(&action.action);
+      if (observe == nullptr) return std::nullopt;
+      World world = Now();
+      if (observe->with_explanation) world.cluster.explanation.text = "it is throttled";
+      return Observed{action.id, world};
+    };
+    h->Ask(Request::kStart);
+  }
+
+  World Now() const {
+    World world = h->Now();
+    ClusterObservation& cluster = world.cluster;
+    cluster.health.status = copy.primary ? "red" : "yellow";
+    cluster.health.unassigned = 1;
+    if (!copy.primary) {
+      ShardView primary = testing::CopyOf("products", true);
+      primary.state = ShardState::kStarted;
+      primary.node_id = h->rollout().plan->members[holder].node_id;
+      cluster.shards.push_back(primary);
+    }
+    cluster.shards.push_back(copy);
+    change(cluster);
+    return world;
+  }
+
+  void Fail() {
+    copy.unassigned_reason = "ALLOCATION_FAILED";
+    copy.retries_exhausted = true;
+    copy.explanation = "Failed to build synonyms";
+  }
+
+  void Delay() {
+    copy.unassigned_reason = "NODE_LEFT";
+    copy.explanation = "still waiting for the departed node";
+    change = [](ClusterObservation& cluster) { cluster.health.delayed_unassigned = 1; };
+  }
+
+  void ExpectPauseAtOnceAndRetryOnResume(const std::string& which) {
+    h->Run();
+    ASSERT_EQ(h->rollout().phase, Phase::kPaused);
+    EXPECT_THAT(h->rollout().reason,
+                HasSubstr(which + " of shard 0 of products: Failed to build synonyms"));
+    EXPECT_LE(h->now() - *since, Millis(11'000));
+    EXPECT_THAT(retries, ElementsAre(true));
+    cured_by_retry = true;
+    h->Ask(Request::kResume);
+    h->Run();
+    EXPECT_EQ(h->rollout().phase, Phase::kSucceeded) << h->rollout().reason;
+    EXPECT_THAT(retries, ElementsAre(true, true));
+    EXPECT_EQ(h->Count("StopService os-2"), 1);
+  }
+
+  // What the first node's wait says after a minute.
+  std::string WaitAfterAMinute() {
+    h->Run([this] { return since && h->now() - *since >= Millis(55'000); });
+    const std::optional<Wait>& wait = h->rollout().members.front().wait;
+    return wait ? wait->reason : "";
+  }
+
+  std::unique_ptr<Harness> h;
+  ShardView copy;
+  size_t holder = 2;  // of the primary, if `copy` is a replica
+  std::function<void(ClusterObservation&)> change = [](ClusterObservation&) {};
+  std::optional<Time> since;
+  Millis waited{};
+  bool cured_by_retry = false, is_cured = false;
+  std::vector<bool> retries;  // only_unassigned of each
+};
+
+TEST_F(UnassignedCopyTest, AFailedPrimaryEndsAFullClusterRestartAtOnce) {
+  PlanRequest request = testing::UpgradeRequest();
+  request.strategy = Strategy::kFull;
+  request.accept_downtime = true;
+  const auto plan =
+      MakePlan(PlanId("p"), request, testing::HealthySpec(), testing::HealthyWorld(), {});
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  Start(*plan, true);
+  Fail();
+  ExpectPauseAtOnceAndRetryOnResume("the primary");
+}
+
+TEST_F(UnassignedCopyTest, AFailedReplicaEndsARollingUpgradeAtOnceAlsoInABusyCluster) {
+  Start(testing::HealthyPlan(), false);
+  Fail();
+  change = [](ClusterObservation& cluster) {
+    cluster.health.pending_tasks = 3;
+    cluster.health.initializing = 1;
+  };
+  ExpectPauseAtOnceAndRetryOnResume("a replica");
+}
+
+TEST_F(UnassignedCopyTest, AFailedReplicaEndsTheWaitForASafeStop) {
+  Start(testing::HealthyPlan(), false, MemberStep::kPending);
+  holder = 0;
+  Fail();
+  ExpectPauseAtOnceAndRetryOnResume("a replica");
+}
+
+TEST_F(UnassignedCopyTest, AFailureThatARetryCuresCausesNoPause) {
+  Start(testing::HealthyPlan(), false);
+  Fail();
+  cured_by_retry = true;
+  h->Run();
+  EXPECT_EQ(h->rollout().phase, Phase::kSucceeded) << h->rollout().reason;
+}
+
+TEST_F(UnassignedCopyTest, APrimaryWithoutDataIsNotAwaited) {
+  Start(testing::HealthyPlan(), true);
+  copy.allocation_status = "no_valid_shard_copy";
+  copy.explanation = "all copies are corrupt";
+  h->Run();
+  EXPECT_THAT(h->rollout().reason, HasSubstr("shard 0 of products: all copies are corrupt"));
+  EXPECT_LE(h->now() - *since, Millis(30'000));
+}
+
+TEST_F(UnassignedCopyTest, TheDelayEndsOnceAllNodesAreBack) {
+  Start(testing::HealthyPlan(), false);
+  Delay();
+  cured_by_retry = true;
+  h->Run();
+  EXPECT_EQ(h->rollout().phase, Phase::kSucceeded) << h->rollout().reason;
+  EXPECT_THAT(retries, ElementsAre(true));
+  EXPECT_LE(waited, Millis(2'000));
+}
+
+TEST_F(UnassignedCopyTest, TheDelayEndsBeforeAStopToo) {
+  Start(testing::HealthyPlan(), false, MemberStep::kPending);
+  holder = 0;
+  Delay();
+  cured_by_retry = true;
+  h->Run();
+  EXPECT_EQ(h->rollout().phase, Phase::kSucceeded) << h->rollout().reason;
+  EXPECT_THAT(retries, ElementsAre(true));
+}
+
+TEST_F(UnassignedCopyTest, TheDelayStaysWhileANodeIsAwayAndIsExplained) {
+  Start(testing::HealthyPlan(), false);
+  Delay();
+  change = [](ClusterObservation& cluster) {
+    cluster.health.delayed_unassigned = 1;
+    std::erase_if(cluster.nodes, [](const NodeView& node) { return node.name == "os-3"; });
+  };
+  EXPECT_THAT(WaitAfterAMinute(), HasSubstr("products: still waiting for the departed node"));
+  EXPECT_THAT(retries, IsEmpty());
+}
+
+TEST_F(UnassignedCopyTest, ADelayThatCannotBeEndedStillPauses) {
+  Start(testing::HealthyPlan(), false);
+  Delay();
+  h->Run();
+  EXPECT_EQ(h->rollout().phase, Phase::kPaused);
+  EXPECT_THAT(h->rollout().reason, HasSubstr("still waiting for the departed node"));
+}
+
+TEST_F(UnassignedCopyTest, IsExplainedWithinAMinuteWhileAnotherRecoveryHangs) {
+  Start(testing::HealthyPlan(), false);
+  change = [](ClusterObservation& cluster) { cluster.health.initializing = 1; };
+  EXPECT_THAT(WaitAfterAMinute(), HasSubstr("the cluster says: it is throttled"));
 }
 
 }  // namespace
