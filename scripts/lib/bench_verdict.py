@@ -16,12 +16,19 @@ from drover_lab.shell import LabError
 OLD, NEW = "2.19.1", "2.19.4"
 PAUSED = 5
 LIMIT = 5.0
-FAULTS = {"exit": "bootstrap-check", "hang": "startup-exception", "later crash": "crash-on-request"}
+FAULTS = {"exit": "bootstrap-check", "hang": "startup-exception", "later crash": "crash-on-request",
+          "failed primary": "deletes-stop-words"}
+PREPARE = {"exit": three_nodes.without_restarts, "failed primary": three_nodes.with_stop_words}
 
 
 def failure_time(way: str, image: str, places: list[tuple[str, str]]) -> float:
-    """When the node on `image` logged its fatal error, or its process ended. Each fault happens only once."""
+    """When the node on `image` logged its fatal error or first failed shard, or its process ended. It crashes only once."""
     [place] = [place for place in places if faults.inspect(*place)["Config"]["Image"] == image]
+    if way == "failed primary":
+        lines = [line for line in faults.log(*place, "--timestamps").splitlines() if "failed to create index" in line]
+        if not lines:
+            raise LabError(f"{way}: the upgrade paused, but {place[1]} has logged no failed shard")
+        return min(datetime.fromisoformat(line.split()[0]).timestamp() for line in lines)
     if not faults.has_failed(*place):
         raise LabError(f"{way}: the upgrade paused, but {place[1]} has not failed")
     if way == "hang":
@@ -30,19 +37,25 @@ def failure_time(way: str, image: str, places: list[tuple[str, str]]) -> float:
 
 
 def verdict_time() -> float:
+    """A failed shard is no failure of its node, so only the reason of the pause reports it."""
     for event in map(json.loads, drover.cli("events", "--output", "ndjson").stdout.splitlines()):
-        if event["kind"] == "member.failed":
+        if event["kind"] == "member.failed" or (event["kind"] == "rollout.state" and "OpenSearch cannot open" in event["text"]):
             return datetime.fromisoformat(event["time"]).timestamp()
-    raise LabError("the upgrade paused without a member.failed event")
+    raise LabError("the upgrade paused without naming a failed node or shard")
 
 
 def measure(way: str) -> float:
     image = faults.image(FAULTS[way], NEW)
-    with (three_nodes.running(BIN, OLD, prepare=three_nodes.without_restarts if way == "exit" else None) as spec,
-          three_nodes.command("upgrade", spec.name, "--to", NEW, "--image", image, "--yes") as upgrade):
-        if way == "later crash":
-            faults.crash(*three_nodes.place(three_nodes.await_first_upgraded(spec, NEW, upgrade)))
-        status, output = upgrade.end()
+    # A return to service would remove the container, and with it Docker's records of the failure.
+    options = ["--to", NEW, "--image", image, "--leave-failed", "--yes"]
+    with three_nodes.running(BIN, OLD, prepare=PREPARE.get(way)) as spec:
+        if way == "failed primary":
+            three_nodes.create_index_with_stop_words(spec, replicas=0)
+            options += ["--waive", "P16", "--reason", "benchmark"]
+        with three_nodes.command("upgrade", spec.name, *options) as upgrade:
+            if way == "later crash":
+                faults.crash(*three_nodes.place(three_nodes.await_first_upgraded(spec, NEW, upgrade)))
+            status, output = upgrade.end()
         if status != PAUSED:
             raise LabError(f"{way}: the upgrade did not pause, but ended with {status}:\n{output}")
         return verdict_time() - failure_time(way, image, [three_nodes.place(member) for member in spec.members])

@@ -99,6 +99,24 @@ def with_small_disks(spec: Spec) -> None:
         run(["mount", "--mkdir", "-t", "tmpfs", "-o", "size=512m,uid=1000,gid=1000,mode=750", "data", spec.folder(host) / "data"])
 
 
+def with_stop_words(spec: Spec) -> None:
+    edit(spec, "      - data:", "      - ./analysis:/usr/share/opensearch/config/analysis\n      - data:")
+    for host in HOSTS:
+        write_file(stop_words(spec, host), "the\n")
+        stop_words(spec, host).parent.chmod(0o777)
+
+
+def stop_words(spec: Spec, host: str) -> Path:
+    return spec.folder(host) / "analysis/stop.txt"
+
+
+def create_index_with_stop_words(spec: Spec, replicas: int) -> None:
+    """`products`, with a shard on each node."""
+    analysis = {"analyzer": {"default": {"type": "stop", "stopwords_path": "analysis/stop.txt"}}}
+    spec.client.call("PUT", "/products?wait_for_active_shards=all",
+                     {"settings": {"number_of_shards": len(HOSTS), "number_of_replicas": replicas, "analysis": analysis}})
+
+
 def place(member: Member) -> tuple[str, str]:
     """Its host and container."""
     return member.host, f"{NAME}-{member.name}"

@@ -40,6 +40,7 @@ case $FAULT in
   startup-exception) exec env transport.bind_host=10.77.0.250 $home/entry.sh ;;
   large-heap) OPENSEARCH_JAVA_OPTS="-Xms2g -Xmx2g -XX:+AlwaysPreTouch" ;;
   fills-disk) head -c 600M /dev/zero > $home/data/filler 2> /dev/null ;;
+  deletes-stop-words) rm -f $home/config/analysis/stop.txt ;;
   crash-on-request)
     trap "exit 143" TERM
     while [[ -e /tmp/hold ]]; do sleep 0.2; done
