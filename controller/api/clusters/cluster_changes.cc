@@ -6,6 +6,7 @@
 
 #include "common/base/words.h"
 #include "controller/driver/open_times.h"
+#include "controller/opensearch/http/connection_settings.h"
 #include "controller/rollout/planning/batches.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/windows.h"
@@ -149,6 +150,11 @@ Status CheckHosts(const rollout::ClusterSpec& spec, const std::string& file_name
               companion.host));
   }
   return OkStatus();
+}
+
+Status CheckCredentialFiles(const rollout::ClusterSpec& spec, const std::string& file_name) {
+  const Status status = opensearch::LoadConnectionSettings(spec).status();
+  return status.ok() ? status : InvalidArgument(file_name + ": " + Message(status));
 }
 
 std::vector<std::string> Warnings(const rollout::ClusterSpec& spec,

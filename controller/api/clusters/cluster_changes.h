@@ -19,6 +19,10 @@ std::vector<std::string> Changes(const rollout::ClusterSpec& before,
 Status CheckHosts(const rollout::ClusterSpec& spec, const std::string& file_name,
                   const std::vector<rollout::HostView>& hosts);
 
+// INVALID_ARGUMENT if the controller cannot read a certificate, key or password that the file
+// names.
+Status CheckCredentialFiles(const rollout::ClusterSpec& spec, const std::string& file_name);
+
 // What may be wrong and is no error, because hosts come and go: an agent that is not connected, a
 // project or service that its agent does not report; and a repository that is missing. A line each,
 // beginning with "warning: ".

@@ -119,6 +119,7 @@ Status ClusterService::Apply(const Caller& caller, const pb::ApplyClusterRequest
                           parts_.parse_cluster_file(request.file(), file_name));
   const auto hosts = parts_.agents->Hosts();
   DROVER_RETURN_IF_ERROR(CheckHosts(spec, file_name, hosts));
+  DROVER_RETURN_IF_ERROR(CheckCredentialFiles(spec, file_name));
 
   std::vector<std::string> changes;
   bool changed = true;

@@ -1,11 +1,40 @@
 #include "controller/opensearch/http/connection_settings.h"
 
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+
 #include "common/base/files.h"
+#include "common/base/words.h"
+#include "controller/model/access_fault.h"
 
 namespace drover::opensearch {
 namespace {
 
 constexpr size_t kFileLimit = 1024 * 1024;
+
+std::string OwnUserName() {
+  passwd entry{};
+  passwd* found = nullptr;
+  std::array<char, 4096> buffer{};
+  ::getpwuid_r(::geteuid(), &entry, buffer.data(), buffer.size(), &found);
+  return found == nullptr ? std::to_string(::geteuid()) : found->pw_name;
+}
+
+// A node may mount the same file, and would lose its access to it.
+std::string HowToMakeReadable(const std::string& path) {
+  const std::string user = OwnUserName();
+  const std::string command = "sudo chown " + ShellWord(user) + " " + ShellWord(path);
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0) {
+    return "the controller's user " + user +
+           " cannot enter its directory: copy the file to /etc/drover, chown the copy to that "
+           "user, and name it in the cluster file";
+  }
+  return "unless a node uses this file too, run on the controller's host: " + command;
+}
 
 // Empty where `path` is empty.
 StatusOr<std::string> Load(const rollout::ClusterSpec& spec, const std::string& setting,
@@ -13,6 +42,10 @@ StatusOr<std::string> Load(const rollout::ClusterSpec& spec, const std::string& 
   if (path.empty()) return std::string();
   const std::string where = "cluster " + spec.name + ", " + setting;
   StatusOr<std::string> bytes = ReadFile(path, kFileLimit);
+  if (bytes.status().code() == StatusCode::kPermissionDenied) {
+    return PermissionDenied(where + ": " + Message(bytes.status()) + "; " +
+                            HowToMakeReadable(path));
+  }
   if (!bytes.ok()) return Annotate(bytes.status(), where);
   if (bytes->empty()) {
     return InvalidArgument(where + ": " + path +
@@ -28,9 +61,7 @@ Status Pair(const rollout::ClusterSpec& spec, const std::string& first, bool has
                          " is set without " + (has_first ? second : first) + "; set both or none");
 }
 
-}  // namespace
-
-StatusOr<ConnectionSettings> LoadConnectionSettings(const rollout::ClusterSpec& spec) {
+StatusOr<ConnectionSettings> LoadFiles(const rollout::ClusterSpec& spec) {
   const rollout::TlsSpec& tls = spec.tls;
   DROVER_RETURN_IF_ERROR(Pair(spec, "tls.client_certificate", !tls.client_certificate.empty(),
                               "tls.client_key", !tls.client_key.empty()));
@@ -56,6 +87,14 @@ StatusOr<ConnectionSettings> LoadConnectionSettings(const rollout::ClusterSpec& 
                            " contains no password; write the password on a single line");
   }
   return settings;
+}
+
+}  // namespace
+
+StatusOr<ConnectionSettings> LoadConnectionSettings(const rollout::ClusterSpec& spec) {
+  StatusOr<ConnectionSettings> settings = LoadFiles(spec);
+  if (settings.ok()) return settings;
+  return rollout::WithFault(settings.status(), rollout::AccessFault::kLocalFile);
 }
 
 }  // namespace drover::opensearch

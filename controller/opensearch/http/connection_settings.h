@@ -20,7 +20,7 @@ struct ConnectionSettings {
 
 // Reads the files that `spec` names, afresh at each call, so that a changed file is in force with
 // the next request. NOT_FOUND, PERMISSION_DENIED and INVALID_ARGUMENT (empty file, half a pair)
-// name the setting and the file, never what is in it.
+// name the setting and the file, never what is in it, and have AccessFault::kLocalFile.
 StatusOr<ConnectionSettings> LoadConnectionSettings(const rollout::ClusterSpec& spec);
 
 }  // namespace drover::opensearch

@@ -52,5 +52,14 @@ TEST(WarningsTest, WhatMayBeWrongButComesAndGoes) {
   EXPECT_NE(Warnings(spec, {})[0].find("drover snapshot setup search"), std::string::npos);
 }
 
+TEST(CheckCredentialFilesTest, AKeyThatTheControllerCannotReadIsRefused) {
+  auto spec = *ParseTestFile("search h1/search/opensearch", "f");
+  EXPECT_TRUE(CheckCredentialFiles(spec, "prod.yaml").ok());
+  spec.tls.client_certificate = spec.tls.client_key = "/nonexistent/admin.pem";
+  const Status status = CheckCredentialFiles(spec, "prod.yaml");
+  EXPECT_EQ(status.code(), StatusCode::kInvalidArgument);
+  EXPECT_NE(Message(status).find("cannot read /nonexistent/admin.pem"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace drover::api
