@@ -140,11 +140,8 @@ void LiveEffects::OnCluster(Executor& workers, const Job& job,
 
 void LiveEffects::FollowSnapshot(const Job& job, const rollout::TakeSnapshot& order) {
   calls_.Post([this, job, order] {
-    const auto report = [&](rollout::SnapshotView view, const std::string& error,
-                            std::vector<std::string> deleted = {}) {
-      if (stopped_) return;
-      report_(job.rollout,
-              rollout::SnapshotSeen{job.id, std::move(view), error, std::move(deleted)});
+    const auto report = [&](rollout::SnapshotView view, const std::string& error) {
+      if (!stopped_) report_(job.rollout, rollout::SnapshotSeen{job.id, std::move(view), error});
     };
     const auto report_error = [&](const rollout::SnapshotView& view, const Status& error) {
       const auto failed = opensearch::AsFailedSnapshot(error);
@@ -166,9 +163,11 @@ void LiveEffects::FollowSnapshot(const Job& job, const rollout::TakeSnapshot& or
       if (!view.ok()) return report_error(under_way, view.status());
       const bool running = view->state == "IN_PROGRESS" || view->state == "STARTED";
       if (!running) {
-        auto deleted = opensearch::DeletedSince(**api, job.plan->documents, *view);
-        if (!deleted.ok()) return report(under_way, Message(deleted.status()));
-        return report(std::move(*view), "", std::move(*deleted));
+        rollout::SnapshotSeen seen{job.id, std::move(*view), ""};
+        const Status judged = opensearch::JudgeFinishedSnapshot(**api, job.plan->documents, &seen);
+        if (!judged.ok()) return report(under_way, Message(judged));
+        if (!stopped_) report_(job.rollout, std::move(seen));
+        return;
       }
       if (stands.ForLong(*view)) return;
       const Steady::time_point now = Steady::now();

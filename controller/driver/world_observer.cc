@@ -221,6 +221,7 @@ void WorldObserver::ObserveRepository(const rollout::ClusterSpec& spec, opensear
 
 void WorldObserver::ObserveWayBack(const SnapshotName& name, opensearch::ClusterApi& api,
                                    rollout::World* world) {
+  world->inspection.admin = api.IsAdmin();
   const StatusOr<rollout::RepositoryView> repository = api.GetRepository(name.repository);
   if (repository.ok() && !repository->exists) {
     world->way_back_unregistered = true;
@@ -262,6 +263,7 @@ std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
       clusters_.Get(spec, options.identity);
   if (!client.ok()) {
     world->cluster_error = Message(client.status());
+    world->cluster_fault = rollout::FaultOf(client.status());
     return nullptr;
   }
   opensearch::ClusterApi& api = **client;
@@ -297,8 +299,8 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   if (!options.way_back.snapshot.empty()) ObserveWayBack(options.way_back, api, world);
   if (options.images && !options.returning.empty() && world->way_back &&
       rollout::IsWhole(*world->way_back)) {
-    world->restore_validation =
-        opensearch::ValidateRefill(api, *world->way_back, options.way_back.stored);
+    world->restore_validation = opensearch::ValidateRefill(
+        api, *world->way_back, options.way_back.stored, &world->rolled_over);
   }
   const auto& nodes = world->cluster.nodes;
   const bool mixed = options.inspection && !spec.snapshot.repository.empty() &&

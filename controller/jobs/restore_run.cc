@@ -155,9 +155,22 @@ std::vector<std::string> RestoreRun::AttachPolicies() {
           Message(sentences.status())};
 }
 
+void RestoreRun::RemovePlaceholders(std::vector<std::string>* sentences) {
+  if (!std::exchange(has_placeholders_, false)) return;
+  const auto left = api_->RemovePlaceholders();
+  if (left.ok()) {
+    sentences->insert(sentences->end(), left->begin(), left->end());
+  } else {
+    sentences->push_back("a restored data stream may refuse writes until you roll it over: " +
+                         Message(left.status()));
+  }
+}
+
 Found RestoreRun::Attach(pb::RestoreProgress* message) {
   step_ = Step::kCount;
   std::vector<std::string> sentences = AttachPolicies();
+  RemovePlaceholders(&sentences);
+  if (!order_.caveat.empty()) sentences.push_back("warning: " + order_.caveat);
   if (!order_.proof) AddMissingPipelines(*api_, Targets(), &sentences);
   if (sentences.empty()) return Do(message);
   message->set_text(Joined(sentences, "; "));
@@ -169,6 +182,7 @@ Found RestoreRun::Begin(pb::RestoreProgress* message) {
   if (order_.ism) policies_ = ReadPolicies();
   // It may have begun although the answer was lost, and a proof cleans that up too.
   begun_ = true;
+  has_placeholders_ = !order_.plan.rolled_over.empty();
   const Status status = order_.ism ? api_->BeginUnmanagedRestore(order_.plan)
                                    : api_->BeginRestore(order_.plan, order_.proof);
   if (!status.ok()) {
@@ -252,9 +266,9 @@ void RestoreRun::Close() {
       LogWarning("api", Message(status));
     }
   }
-  if (begun_) {
-    for (const std::string& sentence : AttachPolicies()) LogInfo("api", sentence);
-  }
+  std::vector<std::string> sentences = begun_ ? AttachPolicies() : std::vector<std::string>();
+  RemovePlaceholders(&sentences);
+  for (const std::string& sentence : sentences) LogInfo("api", sentence);
   hold_.reset();
 }
 

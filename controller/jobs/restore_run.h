@@ -34,7 +34,8 @@ class RestoreRun {
     std::vector<std::string> leftovers;              // of an earlier proof
     // Set if the cluster uses ISM (opensearch/ism.h): the snapshot that has the indexes' policies.
     std::optional<rollout::SnapshotView> ism;
-    Millis stall{};  // how long nothing of it may move before it is given up
+    Millis stall{};      // how long nothing of it may move before it is given up
+    std::string caveat;  // a warning for the operator
   };
 
   RestoreRun(std::shared_ptr<opensearch::ClusterApi> api, Order order,
@@ -61,6 +62,7 @@ class RestoreRun {
   std::string WhyStalled();
   StatusOr<opensearch::IsmAssignments> ReadPolicies() const;
   std::vector<std::string> AttachPolicies();
+  void RemovePlaceholders(std::vector<std::string>* sentences);
   Status DeleteAll(const std::vector<std::string>& names);
   std::vector<std::string> Targets() const;
 
@@ -71,6 +73,7 @@ class RestoreRun {
   const Later later_;
   Step step_ = Step::kClean;
   bool begun_ = false;
+  bool has_placeholders_ = false;
   // Set until the policies are attached, or the error is reported.
   std::optional<StatusOr<opensearch::IsmAssignments>> policies_;
   size_t counted_ = 0;

@@ -20,6 +20,7 @@
 #include "controller/opensearch/retry_shards.h"
 #include "controller/opensearch/security_check.h"
 #include "controller/opensearch/settings_calls.h"
+#include "controller/opensearch/snapshots/data_streams.h"
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/opensearch/snapshots/repositories.h"
 #include "controller/opensearch/snapshots/restore_calls.h"
@@ -339,6 +340,12 @@ class RestClusterApi final : public ClusterApi {
   }
   Status ValidateRestore(const rollout::RestorePlan& plan) override {
     return opensearch::ValidateRestore(client_, plan);
+  }
+  StatusOr<std::vector<std::string>> RolledOverStreams(const rollout::SnapshotView& of) override {
+    return opensearch::RolledOverStreams(client_, of);
+  }
+  StatusOr<std::vector<std::string>> RemovePlaceholders() override {
+    return opensearch::RemovePlaceholders(client_);
   }
   StatusOr<RestoreProgress> LookAtRestore(const std::vector<std::string>& indices) override {
     return opensearch::LookAtRestore(client_, indices);

@@ -15,6 +15,7 @@
 #include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/interrupting.h"
+#include "controller/rollout/phases/snapshotting.h"
 #include "controller/rollout/phases/stack.h"
 #include "controller/rollout/phases/starting.h"
 #include "controller/rollout/returning/return_to_service.h"
@@ -273,6 +274,8 @@ struct Dispatch {
     // In whatever state: one that was begun in PAUSED may end after a resume.
     if (event.error.empty()) e.r().cleanup.Confirm(o->action);
     if (event.error.empty()) SayPolicies(o->action);
+    if (event.error.empty() && std::holds_alternative<DeleteSnapshot>(o->action))
+      OnSnapshotDeleted(e);
     if (e.r().phase == Phase::kPaused) return OnPausedCallEnded(e, event.error);
     if (e.r().phase == Phase::kRolling) OnRollingCallEnded(e, o->action, event.error);
     if (e.r().phase == Phase::kFinishing) OnFinishingCallEnded(e, o->action, event.error);

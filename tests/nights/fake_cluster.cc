@@ -174,6 +174,11 @@ class FakeCluster final : public opensearch::ClusterApi {
     return all;
   }
 
+  Status ValidateRestore(const rollout::RestorePlan& plan) override {
+    const std::lock_guard lock(mutex_);
+    return site_.snapshots.contains(plan.snapshot) ? OkStatus() : NotFound("no such snapshot");
+  }
+
   Status DeleteSnapshot(const std::string& /*repository*/, const std::string& name) override {
     const std::lock_guard lock(mutex_);
     return site_.snapshots.erase(name) > 0 ? OkStatus() : NotFound(name);

@@ -6,6 +6,7 @@
 #include "controller/jobs/messages.h"
 #include "controller/jobs/restore_run.h"
 #include "controller/opensearch/snapshots/ism.h"
+#include "controller/opensearch/snapshots/refill.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::api {
@@ -59,8 +60,14 @@ std::map<std::string, uint64_t> LiveDocuments(const rollout::ClusterObservation&
 StatusOr<jobs::RestoreRun::Order> MakeOrder(const pb::RestoreSnapshotRequest& request,
                                             const RestoreAtHand& at) {
   jobs::RestoreRun::Order order;
-  DROVER_ASSIGN_OR_RETURN(order.plan,
-                          rollout::PlanRestore(WantedBy(request, at), at.snapshot, at.seen));
+  rollout::RestoreRequest wanted = WantedBy(request, at);
+  DROVER_ASSIGN_OR_RETURN(order.plan, rollout::PlanRestore(wanted, at.snapshot, at.seen));
+  if (!order.plan.streams.empty()) {
+    DROVER_ASSIGN_OR_RETURN(wanted.rolled_over, at.cluster.api->RolledOverStreams(at.snapshot));
+    DROVER_ASSIGN_OR_RETURN(order.plan, rollout::PlanRestore(wanted, at.snapshot, at.seen));
+  }
+  if (!order.plan.rolled_over.empty())
+    order.caveat = rollout::DescribeRollovers(order.plan.rolled_over);
   order.live_documents = LiveDocuments(at.seen);
   if (!order.plan.indices.empty() && opensearch::UsesIsm(at.snapshot, at.seen)) {
     order.ism = at.snapshot;
@@ -95,6 +102,12 @@ StatusOr<jobs::RestoreRun::Order> MakeOrder(const pb::ProveSnapshotRequest& requ
                               " holds no index that could be restored as a sample");
   }
   DROVER_ASSIGN_OR_RETURN(order.plan, rollout::PlanRestore(wanted, at.snapshot, clean));
+  const auto trial = opensearch::TryRestore(*at.cluster.api, at.snapshot);
+  if (!trial.ok())
+    return Annotate(trial.status(), "snapshot " + at.snapshot.name + " failed its trial restore");
+  order.caveat = rollout::DescribeTrial(*trial);
+  if (order.caveat.empty() && !trial->denied.empty())
+    order.caveat = "the global state and the system indexes were not tried: " + trial->denied;
   return order;
 }
 

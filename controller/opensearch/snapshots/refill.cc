@@ -1,6 +1,7 @@
 #include "controller/opensearch/snapshots/refill.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/opensearch/snapshots/repositories.h"
@@ -80,6 +81,9 @@ Status RestoreGroup(ClusterApi& api, const rollout::RestoreSnapshot& order) {
   request.indices = std::move(refill.indices);
   request.state_only = request.indices.empty();
   if (request.state_only && !request.global_state) return OkStatus();
+  if (request.global_state) {
+    DROVER_ASSIGN_OR_RETURN(request.rolled_over, api.RolledOverStreams(snapshot));
+  }
   Erase(refill.replaced, &cluster);
   DROVER_ASSIGN_OR_RETURN(const rollout::RestorePlan plan,
                           rollout::PlanRestore(request, snapshot, cluster));
@@ -93,6 +97,16 @@ Status RestoreGroup(ClusterApi& api, const rollout::RestoreSnapshot& order) {
                               (refill.replaced.size() > 1 ? " and others" : "") +
                               ", which had been created in the new cluster; stop clients and "
                               "Dashboards until the restore finishes");
+}
+
+Status TryRequest(ClusterApi& api, const rollout::SnapshotView& snapshot,
+                  const rollout::RestoreRequest& request) {
+  if (request.indices.empty()) return OkStatus();
+  rollout::ClusterObservation empty;
+  empty.nodes.emplace_back().version = snapshot.version;
+  DROVER_ASSIGN_OR_RETURN(const rollout::RestorePlan plan,
+                          rollout::PlanRestore(request, snapshot, empty));
+  return api.ValidateRestore(plan);
 }
 
 }  // namespace
@@ -120,6 +134,10 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
     if (ism.status().code() == StatusCode::kUnavailable) return ism.status();
     if (ism.ok()) sentences.insert(sentences.end(), ism->begin(), ism->end());
     if (!ism.ok()) sentences.push_back(DescribeUnmanaged(Message(ism.status())));
+    // Not earlier: ISM needs its own index to manage the new write indexes.
+    const auto left = api.RemovePlaceholders();
+    DROVER_RETURN_IF_ERROR(note("the search for placeholder indexes failed", left.status()));
+    if (left.ok()) sentences.insert(sentences.end(), left->begin(), left->end());
   }
   for (const rollout::RepositorySpec& one : order.repositories) {
     DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",
@@ -131,29 +149,36 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
   return sentences;
 }
 
+StatusOr<rollout::RestoreTrial> TryRestore(ClusterApi& api, const rollout::SnapshotView& snapshot) {
+  rollout::RestoreRequest request{
+      .indices = snapshot.indices, .global_state = true, .is_admin = api.IsAdmin().value_or(false)};
+  if (!request.is_admin) std::erase_if(request.indices, rollout::NeedsAdmin);
+  rollout::RestoreTrial trial;
+  const auto rolled_over = api.RolledOverStreams(snapshot);
+  if (rolled_over.ok()) request.rolled_over = trial.rolled_over = *rolled_over;
+  Status status = rolled_over.ok() ? TryRequest(api, snapshot, request) : rolled_over.status();
+  if (status.code() == StatusCode::kPermissionDenied) trial.denied = Message(status);
+  if (!trial.denied.empty() && rolled_over.ok()) {
+    // The Security plugin lets only the admin certificate restore global state and system indexes.
+    request.global_state = false;
+    std::erase_if(request.indices, std::not_fn(rollout::IsUserIndex));
+    status = TryRequest(api, snapshot, request);
+  }
+  trial.indexes_tried = status.code() != StatusCode::kPermissionDenied;
+  if (!status.ok() && trial.indexes_tried) return status;
+  return trial;
+}
+
 Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot,
-                      const rollout::RepositoryView& stored) {
-  rollout::ClusterObservation empty;
-  empty.nodes.emplace_back().version = snapshot.version;
-  const std::optional<bool> admin = api.IsAdmin();
-  if (admin == false && std::ranges::any_of(snapshot.indices, rollout::NeedsAdmin)) {
+                      const rollout::RepositoryView& stored,
+                      std::vector<std::string>* rolled_over) {
+  if (api.IsAdmin() == false && std::ranges::any_of(snapshot.indices, rollout::NeedsAdmin)) {
     return FailedPrecondition(
         "tls.client_certificate is not an admin certificate, which the security index needs");
   }
-  const bool is_admin = admin.value_or(false);
-  rollout::RestoreSnapshot first{snapshot.repository, snapshot.name, snapshot.indices, true};
-  std::erase_if(first.indices, [is_admin](const std::string& name) {
-    return !name.starts_with(".") || (rollout::NeedsAdmin(name) && !is_admin);
-  });
-  for (const auto& order : {first, {snapshot.repository, snapshot.name, {}, true, true}}) {
-    DROVER_ASSIGN_OR_RETURN(const rollout::Refill refill,
-                            rollout::PlanRefill(order, snapshot, empty, is_admin));
-    if (refill.indices.empty()) continue;
-    DROVER_ASSIGN_OR_RETURN(
-        const rollout::RestorePlan plan,
-        rollout::PlanRestore({refill.indices, "", true, is_admin}, snapshot, empty));
-    DROVER_RETURN_IF_ERROR(api.ValidateRestore(plan));
-  }
+  DROVER_ASSIGN_OR_RETURN(const rollout::RestoreTrial trial, TryRestore(api, snapshot));
+  if (!trial.denied.empty()) return PermissionDenied(trial.denied);
+  if (rolled_over != nullptr) *rolled_over = trial.rolled_over;
   return Annotate(api.ProbeRepository({stored.name, stored.type, stored.settings}, snapshot.name),
                   "repository " + stored.name + " cannot be read with the settings that Drover " +
                       "has stored for the new cluster");

@@ -22,10 +22,16 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                                    const std::string& repository,
                                                    const std::string& snapshot);
 
-// Validates, on the cluster that runs now, the requests that would fill an empty one: the restores,
-// and the registration of the repository with its `stored` settings.
+// Has the running cluster check the requests that would restore the whole snapshot, or those of
+// them that Drover's user may send. Changes nothing. FAILED_PRECONDITION: the snapshot is
+// defective.
+StatusOr<rollout::RestoreTrial> TryRestore(ClusterApi& api, const rollout::SnapshotView& snapshot);
+
+// The same for a rollback, which needs every request, and also has to register the repository with
+// its `stored` settings.
 Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot,
-                      const rollout::RepositoryView& stored);
+                      const rollout::RepositoryView& stored,
+                      std::vector<std::string>* rolled_over = nullptr);
 
 }  // namespace drover::opensearch
 

@@ -8,6 +8,7 @@
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_cluster.h"
+#include "controller/opensearch/snapshots/data_streams.h"
 
 namespace drover::opensearch {
 namespace {
@@ -15,6 +16,8 @@ namespace {
 using nlohmann::json;
 
 constexpr Millis kBeginTimeout{60'000};
+// The cluster reads the metadata of one index after the other.
+constexpr Millis kTrialTimeout{300'000};
 constexpr Millis kCountTimeout{60'000};
 constexpr size_t kMostFailures = 5;
 // index.allocation.max_retries: the cluster tries a shard so often, then no more by itself.
@@ -93,7 +96,8 @@ StatusOr<std::vector<std::string>> MissingStreams(RestClient& client,
 
 // A stream comes back only by its own name. The Security plugin looks that up among the snapshot's
 // indexes, so the request must also name the backing indexes, and ignore unavailable names.
-std::string NamesOf(const rollout::RestorePlan& plan, std::vector<std::string> names) {
+std::string NamesOf(const rollout::RestorePlan& plan) {
+  std::vector<std::string> names = plan.streams;
   for (const rollout::RestoredIndex& index : plan.indices) names.push_back(index.name);
   // An empty list would be every index.
   return names.empty() ? "-*" : Joined(names, ",");
@@ -132,6 +136,62 @@ std::string RestorePath(const std::string& repository, const std::string& snapsh
          "/_restore?wait_for_completion=false";
 }
 
+json SelectionOf(const rollout::RestorePlan& plan) {
+  return {{"indices", NamesOf(plan)},
+          {"ignore_unavailable", !plan.streams.empty()},
+          {"include_global_state", plan.global_state && !plan.separate_state}};
+}
+
+// A second one would fail on the indexes of the first.
+Status SendOnce(RestClient& client, const rollout::RestorePlan& plan, const json& body) {
+  return AskJson(client, {.method = "POST",
+                          .path = RestorePath(plan.repository, plan.snapshot),
+                          .body = Dump(body),
+                          .timeout = kBeginTimeout,
+                          .repeatable = false})
+      .status();
+}
+
+Status SendRestore(RestClient& client, const rollout::RestorePlan& plan, bool sample,
+                   bool unmanaged) {
+  const bool renamed = !plan.prefix.empty();
+  json body = SelectionOf(plan);
+  body["include_aliases"] = !renamed;
+  body["partial"] = false;
+  if (renamed) {
+    body["rename_pattern"] = "(.+)";
+    body["rename_replacement"] = plan.prefix + "$1";
+  }
+  if (sample) {
+    body["index_settings"] = {{"index.number_of_replicas", 0},
+                              {"index.auto_expand_replicas", "false"},
+                              {"index.hidden", true}};
+    // With them it might find no node, or could not be deleted again.
+    body["ignore_index_settings"] = {"index.blocks.*", "index.routing.allocation.*"};
+  }
+  if (unmanaged) {
+    // Most versions of ISM skip an index only if both are false.
+    body["index_settings"]["index.plugins.index_state_management.auto_manage"] = false;
+    body["index_settings"]["index.opendistro.index_state_management.auto_manage"] = false;
+  }
+  return SendOnce(client, plan, body);
+}
+
+// In a request of its own. If that succeeds, it takes the stream's indexes out of `rest`.
+Status RestoreRolledOver(RestClient& client, const std::string& stream, bool unmanaged,
+                         rollout::RestorePlan* rest) {
+  std::vector<std::string> names;
+  for (const rollout::RestoredIndex& index : rest->indices) names.push_back(index.name);
+  const std::vector<std::string> backing = rollout::BackingIndices(stream, names);
+  rollout::RestorePlan own{rest->snapshot, rest->repository, rest->version, "", {}, {}};
+  own.streams = {stream};
+  for (const std::string& name : backing) own.indices.push_back({name, name});
+  DROVER_RETURN_IF_ERROR(RestoreWithPlaceholders(
+      client, stream, backing, [&] { return SendRestore(client, own, false, unmanaged); }));
+  for (const rollout::RestoredIndex& index : own.indices) std::erase(rest->indices, index);
+  return OkStatus();
+}
+
 }  // namespace
 
 std::string ExplainShard(json explanation) {
@@ -163,60 +223,44 @@ std::vector<std::string> KeptForAdmin(RestClient& client, const std::string& rep
 
 Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool sample,
                     bool unmanaged) {
-  DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> streams, MissingStreams(client, plan));
-  const bool renamed = !plan.prefix.empty();
-  json body = {{"indices", NamesOf(plan, streams)},
-               {"ignore_unavailable", !streams.empty()},
-               {"include_global_state", plan.global_state && !plan.separate_state},
-               {"include_aliases", !renamed},
-               {"partial", false}};
-  if (renamed) {
-    body["rename_pattern"] = "(.+)";
-    body["rename_replacement"] = plan.prefix + "$1";
+  rollout::RestorePlan rest = plan;
+  DROVER_ASSIGN_OR_RETURN(rest.streams, MissingStreams(client, plan));
+  Status left_out;
+  for (const std::string& stream : plan.rolled_over) {
+    if (std::erase(rest.streams, stream) == 0) continue;
+    const Status status = RestoreRolledOver(client, stream, unmanaged, &rest);
+    if (status.code() == StatusCode::kUnavailable) return status;
+    left_out.Update(Annotate(status, "data stream " + stream +
+                                         " is not restored, and its backing indexes return as "
+                                         "ordinary indexes"));
   }
-  if (sample) {
-    body["index_settings"] = {{"index.number_of_replicas", 0},
-                              {"index.auto_expand_replicas", "false"},
-                              {"index.hidden", true}};
-    // With them it might find no node, or could not be deleted again.
-    body["ignore_index_settings"] = {"index.blocks.*", "index.routing.allocation.*"};
-  }
-  if (unmanaged) {
-    // Most versions of ISM skip an index only if both are false.
-    body["index_settings"]["index.plugins.index_state_management.auto_manage"] = false;
-    body["index_settings"]["index.opendistro.index_state_management.auto_manage"] = false;
-  }
-  // Sent once: a second one would fail on the indexes of the first.
-  RestRequest request{.method = "POST",
-                      .path = RestorePath(plan.repository, plan.snapshot),
-                      .body = Dump(body),
-                      .timeout = kBeginTimeout,
-                      .repeatable = false};
-  DROVER_RETURN_IF_ERROR(AskJson(client, request).status());
-  if (!plan.separate_state) return OkStatus();
-  request.body = Dump({{"indices", "-*"}, {"include_global_state", true}});
-  const Status state = AskJson(client, request).status();
-  return state.ok() ? state
+  DROVER_RETURN_IF_ERROR(SendRestore(client, rest, sample, unmanaged));
+  if (!plan.separate_state) return left_out;
+  const json body = {{"indices", "-*"}, {"include_global_state", true}};
+  const Status state = SendOnce(client, plan, body);
+  return state.ok() ? left_out
                     : Annotate(state, "the indexes are being restored, the global state is not");
 }
 
 // As in AreKept, the request fails at its first index, after the metadata of all were read.
-Status ValidateRestore(RestClient& client, const rollout::RestorePlan& plan) {
-  // Without an index nothing would keep the global state from being restored.
-  if (plan.indices.empty()) return OkStatus();
-  const json body = {{"indices", NamesOf(plan, plan.streams)},
-                     {"ignore_unavailable", !plan.streams.empty()},
-                     {"include_global_state", plan.global_state && !plan.separate_state},
-                     {"partial", false},
-                     {"ignore_index_settings", {"index.number_of_shards"}}};
+Status SendTrialRestore(RestClient& client, const std::string& repository,
+                        const std::string& snapshot, json body) {
+  body["partial"] = false;
+  body["ignore_index_settings"] = json::array({"index.number_of_shards"});
   const Status refusal = AskJson(client, {.method = "POST",
-                                          .path = RestorePath(plan.repository, plan.snapshot),
+                                          .path = RestorePath(repository, snapshot),
                                           .body = Dump(body),
-                                          .timeout = kBeginTimeout})
+                                          .timeout = kTrialTimeout})
                              .status();
   const bool as_intended =
       Message(refusal).find("[index.number_of_shards] on restore") != std::string::npos;
   return as_intended ? OkStatus() : refusal;
+}
+
+Status ValidateRestore(RestClient& client, const rollout::RestorePlan& plan) {
+  // Without an index nothing would keep the global state from being restored.
+  if (plan.indices.empty()) return OkStatus();
+  return SendTrialRestore(client, plan.repository, plan.snapshot, SelectionOf(plan));
 }
 
 StatusOr<RestoreProgress> LookAtRestore(RestClient& client,

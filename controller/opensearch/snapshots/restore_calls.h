@@ -25,6 +25,10 @@ StatusOr<std::map<std::string, std::vector<std::string>>> MissingPipelines(
 StatusOr<uint64_t> CountDocuments(RestClient& client, const std::string& index);
 
 Status ValidateRestore(RestClient& client, const rollout::RestorePlan& plan);
+// Sends a restore request that the cluster checks and never carries out. `body` must select an
+// index of the snapshot. OK if the cluster has found nothing else wrong with it.
+Status SendTrialRestore(RestClient& client, const std::string& repository,
+                        const std::string& snapshot, nlohmann::json body);
 
 }  // namespace drover::opensearch
 

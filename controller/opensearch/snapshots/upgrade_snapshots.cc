@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "controller/opensearch/snapshots/refill.h"
 #include "controller/opensearch/snapshots/repositories.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 
@@ -162,8 +163,23 @@ StatusOr<std::vector<std::string>> DeletedSince(ClusterApi& api,
   }
   if (missing.empty()) return missing;
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterObservation cluster, api.Observe());
-  for (const rollout::IndexView& index : cluster.indices) std::erase(missing, index.name);
+  for (const rollout::IndexView& index : cluster.indices) {
+    // A client may have created another one of the same name since.
+    if (!index.created_at || *index.created_at < snapshot.started_at)
+      std::erase(missing, index.name);
+  }
   return missing;
+}
+
+Status JudgeFinishedSnapshot(ClusterApi& api, const std::map<std::string, uint64_t>& planned,
+                             rollout::SnapshotSeen* seen) {
+  DROVER_ASSIGN_OR_RETURN(seen->deleted, DeletedSince(api, planned, seen->snapshot));
+  if (!rollout::IsWhole(seen->snapshot)) return OkStatus();
+  const StatusOr<rollout::RestoreTrial> trial = TryRestore(api, seen->snapshot);
+  if (trial.ok()) seen->trial = *trial;
+  if (!IsRefusal(trial.status())) return trial.status();
+  seen->defect = Message(trial.status());
+  return OkStatus();
 }
 
 StatusOr<AllSnapshots> ListAllSnapshots(ClusterApi& api, const std::string& parent) {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "controller/opensearch/cluster_api.h"
-#include "controller/rollout/action.h"
+#include "controller/rollout/event.h"
 
 namespace drover::opensearch {
 
@@ -31,6 +31,11 @@ Status RemoveSnapshot(ClusterApi& api, const rollout::DeleteSnapshot& order,
 StatusOr<std::vector<std::string>> DeletedSince(ClusterApi& api,
                                                 const std::map<std::string, uint64_t>& planned,
                                                 const rollout::SnapshotView& snapshot);
+
+// Adds what the engine needs to accept `seen->snapshot`: DeletedSince, and the trial restore. An
+// error means that the cluster could not be asked.
+Status JudgeFinishedSnapshot(ClusterApi& api, const std::map<std::string, uint64_t>& planned,
+                             rollout::SnapshotSeen* seen);
 
 // What the next snapshot builds on. With `own`, that is the repository of an earlier attempt to
 // upgrade this cluster from its present version, if there is one.

@@ -264,6 +264,8 @@ void AdvanceRestoring(Engine& e) {
 void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ended) {
   const std::string& error = ended.error;
   if (std::holds_alternative<DeleteSnapshot>(action)) {
+    // One that failed its trial. After the pause, the cluster says whether it is still there.
+    if (!error.empty() && IsPausing(e.r())) return NoteLostAnswer(e);
     for (const std::string& left : ended.names) e.r().outcome.push_back("snapshot: " + left);
     if (!error.empty() && ++e.r().attempts < kMaxAttempts) {
       return e.RetryLater(kOwnSlot, kRetryDelay);
@@ -273,10 +275,7 @@ void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ende
                               " is unfinished and could not be deleted: " + error);
     }
     e.r().attempts = 0;
-    SnapshotProgress none;
-    none.name = e.r().snapshot.name;
-    e.r().snapshot = none;
-    return;
+    return OnSnapshotDeleted(e);
   }
   // One that was under way when the rollout left: its error is no reason to wait.
   if (!error.empty()) NoteLostAnswer(e);

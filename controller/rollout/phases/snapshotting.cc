@@ -13,6 +13,8 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/polling.h"
+#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
@@ -20,6 +22,9 @@ namespace {
 
 constexpr char kMend[] = ". Nothing was stopped: fix the cause, then start again";
 constexpr Millis kSnapshotFreshFor{5 * 60'000};
+constexpr int kMostSnapshots = 3;
+// A longer one costs much to repeat, and would probably overlap another rollover.
+constexpr Millis kShortSnapshot{60'000};
 
 // Why the finished snapshot is no backup; empty where it is one (opensearch.md section 2). What the
 // cluster itself does not have any more needs none.
@@ -44,7 +49,29 @@ std::string SnapshotProblem(const Engine& e, const SnapshotSeen& seen) {
   for (const auto& [index, docs] : e.plan().documents) {
     if (!settled.contains(index)) return "index " + index + " is not in it";
   }
-  return "";
+  if (seen.defect.empty()) return "";
+  return "it was taken " + std::to_string(kMostSnapshots) +
+         " times, and OpenSearch refuses to restore it: " + seen.defect;
+}
+
+// Drover can restore a stream that has rolled over, but other tools cannot.
+bool IsWorthRepeating(const Engine& e, const SnapshotSeen& seen) {
+  if (e.r().snapshot.discarded + 1 >= kMostSnapshots) return false;
+  const Millis took = seen.snapshot.ended_at - seen.snapshot.started_at;
+  return !seen.defect.empty() || (!seen.trial.rolled_over.empty() && took <= kShortSnapshot);
+}
+
+void DiscardSnapshot(Engine& e, const SnapshotSeen& seen) {
+  const std::string name = e.r().SnapshotName();
+  const std::string why = seen.defect.empty()
+                              ? "data stream " + Join(seen.trial.rolled_over) + " rolled over"
+                              : seen.defect;
+  ++e.r().snapshot.discarded;
+  e.Say("snapshot.discarded",
+        "snapshot " + name + " failed its trial restore, and is taken again: " + why, kOwnSlot,
+        {{"snapshot", name}});
+  e.WaitFor(kOwnSlot, "snapshot " + name + " to be deleted", std::nullopt, {WaitKind::kCluster});
+  e.Do(kOwnSlot, "delete-snapshot", DeleteSnapshot{e.plan().SnapshotRepository(), name});
 }
 
 // Index management, or a nightly job, deletes old indexes at any time.
@@ -115,6 +142,25 @@ DeleteSnapshot SnapshotRemoval(const Rollout& rollout) {
           plan.own_repository == OwnRepositoryName(plan.spec.snapshot.repository, name)};
 }
 
+void OnSnapshotDeleted(Engine& e) {
+  SnapshotProgress none;
+  none.name = e.r().snapshot.name;
+  none.discarded = e.r().snapshot.discarded;
+  e.r().snapshot = none;
+}
+
+bool NeedsSnapshotToGoBack(const Rollout& rollout) {
+  const Plan& plan = *rollout.plan;
+  return plan.ChangesVersion() && !plan.undo && FindWayBack(rollout, nullptr).tier == 3;
+}
+
+void ReportSnapshot(Engine& e, const World& world) {
+  if (!e.r().snapshot.caveat.empty()) e.r().outcome.push_back("snapshot: " + e.r().snapshot.caveat);
+  if (!NeedsSnapshotToGoBack(e.r())) return;
+  std::string obstacles = DescribeRollbackObstacles(e.r(), world);
+  if (!obstacles.empty()) e.r().outcome.push_back(std::move(obstacles));
+}
+
 bool RefreshesSnapshot(Engine& e, const ClusterObservation& cluster) {
   const bool is_due = HasStopped(e.r())
                           ? e.r().snapshot.outdated && e.r().snapshot_done && !NewImageRan(e.r())
@@ -163,7 +209,10 @@ void AdvanceSnapshotting(Engine& e) {
     return;
   }
   if (e.plan().snapshot.empty()) return EnterAtBoundary(e, Phase::kPrefetching);
-  if (is_refresh && !e.r().snapshot.started_at) return PrepareRefresh(e);
+  const bool is_repeated = e.r().snapshot.discarded > 0;
+  if ((is_refresh || is_repeated) && !e.r().snapshot.started_at) return PrepareRefresh(e);
+  // A deletion whose answer was lost must not hit the next snapshot of this name.
+  if (is_repeated && AwaitsLostAnswer(e)) return;
   if (!e.r().snapshot.started_at) e.r().snapshot.started_at = e.now();
   if (e.r().snapshot.progress_at == Time{}) e.r().snapshot.progress_at = e.now();
   AwaitSnapshot(e);
@@ -192,14 +241,17 @@ void OnSnapshotSeen(Engine& e, const Outstanding& action, const SnapshotSeen& se
   }
   e.Take(action.id);
   e.r().snapshot.ended_at = e.now();
+  if (IsWorthRepeating(e, seen)) return DiscardSnapshot(e, seen);
   if (const std::string problem = SnapshotProblem(e, seen); !problem.empty()) {
     return BeginRestore(
         e, Phase::kFailed,
         "snapshot " + e.r().SnapshotName() + " is not a usable backup: " + problem + kMend);
   }
   e.r().snapshot_done = true;
+  e.r().snapshot.caveat = DescribeTrial(seen.trial);
   SayDeleted(e, seen.deleted);
-  e.Say("snapshot.done", "snapshot " + e.r().SnapshotName() + " SUCCESS", kOwnSlot,
+  const std::string caveat = e.r().snapshot.caveat.empty() ? "" : "; " + e.r().snapshot.caveat;
+  e.Say("snapshot.done", "snapshot " + e.r().SnapshotName() + " SUCCESS" + caveat, kOwnSlot,
         {{"snapshot", e.r().SnapshotName()},
          {"repository", e.plan().SnapshotRepository()},
          {"shards", std::to_string(seen.snapshot.shards_total)}});

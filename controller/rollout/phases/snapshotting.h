@@ -12,6 +12,13 @@ bool IsSnapshotOld(const Engine& e);
 // Removes the unfinished snapshot, and its repository if that was created for it.
 DeleteSnapshot SnapshotRemoval(const Rollout& rollout);
 
+void OnSnapshotDeleted(Engine& e);
+
+// Whether the snapshot is the only way to undo the upgrade, now that every node is done.
+bool NeedsSnapshotToGoBack(const Rollout& rollout);
+// Adds to the outcome what a restore would leave out, and why a rollback would be refused.
+void ReportSnapshot(Engine& e, const World& world);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PHASES_SNAPSHOTTING_H_

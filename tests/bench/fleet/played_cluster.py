@@ -237,6 +237,8 @@ class PlayedCluster:
             return 200, {"accepted": True}
         if (repository, parts[1]) not in self.snapshots:
             return 404, failure("snapshot_missing_exception", f"[{repository}:{parts[1]}] is missing")
+        if parts[-1] == "_restore":
+            return 500, failure("snapshot_restore_exception", "cannot remove setting [index.number_of_shards] on restore")
         if method == "DELETE":
             del self.snapshots[repository, parts[1]]
             return 200, {"acknowledged": True}

@@ -271,6 +271,7 @@ class FakeClusterApi final : public opensearch::ClusterApi {
   Status DeleteSnapshot(const std::string&, const std::string& name) override;
   std::optional<uint64_t> SnapshotBytes(const std::string&, const std::string& name) override;
   Status BeginRestore(const rollout::RestorePlan& plan, bool sample) override;
+  Status ValidateRestore(const rollout::RestorePlan&) override { return OkStatus(); }
   StatusOr<opensearch::IsmAssignments> ReadIsmAssignments(const rollout::SnapshotView&) override {
     return saved_policies;
   }

@@ -211,6 +211,7 @@ class ClusterWithIndexes final : public UnusedClusterApi {
     for (const char* name : {"logs", "fresh"}) {
       cluster.indices.emplace_back();
       cluster.indices.back().name = name;
+      cluster.indices.back().created_at = FromUnixMillis(1'000);
     }
     return cluster;
   }
@@ -222,11 +223,15 @@ TEST(DeletedSinceTest, NamesWhatNeitherTheSnapshotNorTheClusterHas) {
   rollout::SnapshotView snapshot;
   snapshot.state = "SUCCESS";
   snapshot.indices = {"logs"};
+  snapshot.started_at = FromUnixMillis(2'000);
   EXPECT_THAT(*DeletedSince(api, {{"logs", 1}}, snapshot), IsEmpty());
   EXPECT_EQ(api.looks, 0) << "nothing is missing";
   EXPECT_THAT(*DeletedSince(api, {{"daily", 1}, {"fresh", 2}, {"logs", 3}}, snapshot),
               ElementsAre("daily"))
       << "fresh is there and has no backup";
+  snapshot.started_at = FromUnixMillis(500);
+  EXPECT_THAT(*DeletedSince(api, {{"fresh", 2}}, snapshot), ElementsAre("fresh"))
+      << "a client has deleted it, and created another one";
 }
 
 TEST_F(UpgradeSnapshots, OnlyAnEmptyRepositoryOfAnUpgradeIsDropped) {

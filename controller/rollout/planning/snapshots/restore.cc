@@ -184,7 +184,8 @@ bool StreamMadeAnew(const std::string& stream, const std::vector<std::string>& m
                     const SnapshotView& snapshot, const ClusterObservation& cluster) {
   if (BackingIndices(stream, missing).empty()) return false;
   return std::any_of(cluster.indices.begin(), cluster.indices.end(), [&](const IndexView& index) {
-    return IsBacking(index.name, stream) && MadeAnew(index, snapshot);
+    return IsBacking(index.name, stream) && MadeAnew(index, snapshot) &&
+           !index.settings.contains(kPlaceholderSetting);
   });
 }
 
@@ -297,9 +298,25 @@ StatusOr<RestorePlan> PlanRestore(const RestoreRequest& request, const SnapshotV
     return NothingToRestore(plan, snapshot);
   }
   plan.streams = WholeStreams(plan, snapshot);
-  plan.separate_state = plan.global_state && !plan.indices.empty() &&
-                        plan.streams.size() < snapshot.data_streams.size();
+  for (const std::string& stream : plan.streams) {
+    if (std::ranges::count(request.rolled_over, stream) > 0) plan.rolled_over.push_back(stream);
+  }
+  plan.separate_state =
+      plan.global_state && !plan.indices.empty() &&
+      (plan.streams.size() < snapshot.data_streams.size() || !plan.rolled_over.empty());
   return plan;
+}
+
+std::string DescribeRollovers(const std::vector<std::string>& streams) {
+  return "data stream " + Join(streams) +
+         " rolled over during the snapshot, so the backing indexes created meanwhile are not in "
+         "it. Drover restores the stream without them, with a new write index; a plain restore "
+         "request for it fails";
+}
+
+std::string DescribeTrial(const RestoreTrial& trial) {
+  if (!trial.indexes_tried) return "Drover's user may not try a restore: " + trial.denied;
+  return trial.rolled_over.empty() ? "" : DescribeRollovers(trial.rolled_over);
 }
 
 const std::string& ProofPrefix() {
