@@ -279,11 +279,10 @@ Status Controller::Build() {
       opensearch::AskUrls);
   coordinator = std::make_unique<driver::LiveCoordinator>(*store, *gateway, *gateway, cluster_api,
                                                           FindSpecIn(*store), clock);
+  coordinator->SetDismissals(store.get());
   coordinator->SetFencedHandler([this](const fleet::Fenced& by) {
-    {
-      const std::lock_guard lock(fenced_mutex);
-      fenced = by;
-    }
+    const std::lock_guard lock(fenced_mutex);
+    fenced = by;
     ::kill(::getpid(), kFencedSignal);
   });
   gateway->SetListener(coordinator.get());

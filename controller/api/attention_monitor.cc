@@ -168,8 +168,13 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
       rollouts.push_back(std::move(older));
     }
   }
-  if (!rollouts.empty() && !IsRunningRollout(rollouts.front()))
+  if (!rollouts.empty() && !IsRunningRollout(rollouts.front())) {
     DROVER_RETURN_IF_ERROR(ReadRejectedPatch(*parts_.rollouts, name, cluster));
+    DROVER_ASSIGN_OR_RETURN(cluster->unfinished_restore,
+                            driver::FindUnfinishedRestore(*parts_.rollouts, name));
+  } else if (rollouts.empty() || rollouts.front().plan->undo) {
+    cluster->unfinished_restore.reset();
+  }
   cluster->rollouts.clear();
   for (rollout::Rollout& rollout : rollouts) {
     pb::Rollout view;

@@ -4,6 +4,7 @@
 #include "common/base/words.h"
 #include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
+#include "controller/rollout/planning/snapshots/unfinished_restore.h"
 
 namespace drover::attention {
 namespace {
@@ -197,6 +198,23 @@ void AddStackProblems(const State& state, const pb::Rollout& rollout, Result* re
   AllowDismissal(text.subject, &item, result);
 }
 
+// The cluster is green, so no health check shows this.
+void AddUnfinishedRestore(const State& state, const Cluster& cluster, Result* result) {
+  const auto& restore = cluster.unfinished_restore;
+  if (!restore) return;
+  const rollout::UnfinishedRestoreText text = rollout::TextOf(*restore);
+  if (state.closed.contains(text.subject)) return;
+  auto& item = AddItem(
+      pb::ATTENTION_KIND_ROLLOUT_PROBLEM, pb::SEVERITY_CRITICAL,
+      {text.subject, cluster.spec.name + ": " + text.problem,
+       "rollback " + restore->rollback + " has replaced its data; " + text.choices, text.finish,
+       restore->has_ended ? pb::ACTION_PURPOSE_ROLL_BACK : pb::ACTION_PURPOSE_CONTINUE},
+      Time(), result);
+  item.add_clusters(cluster.spec.name);
+  item.set_rollout_id(restore->rollback);
+  if (restore->has_ended) AllowDismissal(text.subject, &item, result);
+}
+
 void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& rollout,
                 Result* result) {
   const int first = result->list.items_size();
@@ -213,7 +231,8 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
       AddLateWait(rollout, state.now, result);
     AddLongRestriction(cluster, rollout, state.now, result);
   }
-  AddStackProblems(state, rollout, result);
+  if (!cluster.unfinished_restore || cluster.unfinished_restore->rollback != rollout.id())
+    AddStackProblems(state, rollout, result);
   AddPendingUndo(rollout, paused || rollout.has_ended_at(), state.now, result);
   for (int i = first; i < result->list.items_size(); ++i) {
     pb::AttentionItem& item = *result->list.mutable_items(i);
@@ -265,6 +284,7 @@ std::string DiagnosisCommand(const Cluster& cluster) {
 void AddRolloutItems(const State& state, Result* result) {
   for (const auto& [name, cluster] : state.clusters) {
     for (const pb::Rollout& rollout : cluster.rollouts) AddRollout(state, cluster, rollout, result);
+    AddUnfinishedRestore(state, cluster, result);
   }
 }
 

@@ -12,6 +12,7 @@
 #include "common/base/time.h"
 #include "controller/model/cluster_spec.h"
 #include "controller/rollout/planning/versions/dashboards.h"
+#include "controller/rollout/planning/world/world.h"
 #include "drover/control/v1/attention.pb.h"
 #include "drover/control/v1/campaign.pb.h"
 #include "drover/control/v1/cluster.pb.h"
@@ -55,6 +56,8 @@ struct Cluster {
   std::optional<Sample> sample;
   // The newest rollout first, then any older one that is still open.
   std::vector<pb::Rollout> rollouts;
+  // Not while a rollback or a revert runs.
+  std::optional<rollout::UnfinishedRestore> unfinished_restore;
   bool downtime_planned = false;            // by the newest rollout
   Millis expected_downtime{};               // by its plan
   std::optional<std::string> newest_patch;  // as in pb::Cluster

@@ -36,6 +36,7 @@ StatusOr<rollout::World> LiveCoordinator::ObserveForPlan(const rollout::PlanRequ
                                                   .snapshot_base = with_cost,
                                                   .version = rollout::LowestVersion(nodes.cluster),
                                                   .home = HomeOfNodes(nodes.cluster)});
+  DROVER_ASSIGN_OR_RETURN(world.unfinished_restore, UnfinishedRestoreOf(request.cluster));
   if (!spec.hooks.empty()) {
     DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, 1));
     if (!newest.empty() && rollout::HasEnded(newest.front().phase)) {

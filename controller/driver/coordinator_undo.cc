@@ -10,6 +10,7 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/preparing.h"
 #include "controller/rollout/planning/safeguards.h"
+#include "controller/rollout/planning/snapshots/unfinished_restore.h"
 #include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/rollback/deleted_backups.h"
@@ -94,6 +95,16 @@ std::set<std::string> FindDeletedBackups(WorldObserver& observer, const rollout:
 
 }  // namespace
 
+StatusOr<std::optional<rollout::UnfinishedRestore>> LiveCoordinator::UnfinishedRestoreOf(
+    const std::string& cluster) {
+  DROVER_ASSIGN_OR_RETURN(auto restore, FindUnfinishedRestore(store_, cluster));
+  if (!restore || dismissals_ == nullptr) return restore;
+  DROVER_ASSIGN_OR_RETURN(const auto dismissed,
+                          dismissals_->ListKeys(store::AttentionSet::kClosed));
+  if (dismissed.contains(rollout::TextOf(*restore).subject)) restore.reset();
+  return restore;
+}
+
 StatusOr<rollout::Rollout> LiveCoordinator::GetInspected(const std::string& rollout_id) {
   DROVER_ASSIGN_OR_RETURN(rollout::Rollout paused, Get(rollout_id));
   if (paused.phase != rollout::Phase::kPaused || !paused.plan->ChangesVersion()) return paused;
@@ -167,8 +178,9 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> now, OpenRollouts(store_, cluster));
   world.other_rollout = RolloutInTheWay(now, undone.id);
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(cluster));
-  DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, rollout::MakeUndoPlan(PlanId(NewId()), request,
-                                                                    undone, spec, world, history));
+  DROVER_ASSIGN_OR_RETURN(
+      rollout::Plan plan,
+      rollout::MakeUndoPlan(PlanId(NewId()), request, undone, spec, world, history, newest));
   plan.created_by = by;
   if (unattended)
     plan.checks.insert(plan.checks.begin(), rollout::CheckNothingIsLost(plan, *plan.undo, world));
@@ -195,10 +207,11 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &plan.request));
   ObserveOptions options = RollbackOptions(plan.request, plan.members);
   options.backup = plan.undo->copies;
+  options.count = rollback->plan->undo->tier == 3;
   rollout::World world = observer_.Observe(spec, options);
   DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(upgrade, newest, world));
   world.other_rollout = RolloutInTheWay(newest, upgrade.id);
-  rollout::CompleteRevert(*rollback, world, &plan);
+  rollout::CompleteRevert(*rollback, world, &plan, newest);
   plan.created_by = by;
   plan.undo->basis = rollout::BasisOf(upgrade, newest);
   plan.undo->nothing_pending = rollout::LeftNothingPending(plan.undo->rollout, newest);

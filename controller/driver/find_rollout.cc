@@ -99,4 +99,19 @@ StatusOr<rollout::UpgradeHistory> LoadHistory(store::RolloutStore& store,
   return rollout::UpgradeHistory(std::move(rollouts));
 }
 
+StatusOr<std::optional<rollout::UnfinishedRestore>> FindUnfinishedRestore(
+    store::RolloutStore& store, const std::string& cluster) {
+  DROVER_ASSIGN_OR_RETURN(const auto open, store.FindEntries({.open = true, .cluster = cluster}));
+  DROVER_ASSIGN_OR_RETURN(
+      const auto ended,
+      store.FindEntries(
+          {.cluster = cluster, .ended_as = {rollout::Phase::kAborted, rollout::Phase::kFailed}}));
+  if (open.empty() && ended.empty()) return std::optional<rollout::UnfinishedRestore>();
+  const bool open_is_older =
+      ended.empty() || (!open.empty() && open.back().number < ended.back().number);
+  DROVER_ASSIGN_OR_RETURN(const auto history,
+                          LoadHistory(store, cluster, (open_is_older ? open : ended).back().id));
+  return history.FindUnfinishedRestore();
+}
+
 }  // namespace drover::driver

@@ -3,6 +3,7 @@
 #define DROVER_CONTROLLER_DRIVER_FIND_ROLLOUT_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,10 @@ StatusOr<std::vector<rollout::Rollout>> OpenRollouts(store::RolloutStore& store,
 StatusOr<rollout::UpgradeHistory> LoadHistory(store::RolloutStore& store,
                                               const std::string& cluster,
                                               const std::string& since = "", size_t earlier = 0);
+
+// UpgradeHistory::FindUnfinishedRestore. Decodes nothing if all rollouts have ended well.
+StatusOr<std::optional<rollout::UnfinishedRestore>> FindUnfinishedRestore(
+    store::RolloutStore& store, const std::string& cluster);
 
 // The rollout from which a history has to begin, to judge the commands that `rollout` offers.
 inline std::string HistoryStartOf(const rollout::Rollout& rollout) {

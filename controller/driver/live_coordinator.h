@@ -21,6 +21,7 @@
 #include "controller/driver/rollout_driver.h"
 #include "controller/driver/world_observer.h"
 #include "controller/fleet/agents.h"
+#include "controller/store/attention_store.h"
 
 namespace drover::driver {
 
@@ -39,6 +40,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   // `fenced` is called once, from any thread, when another controller commands the agents. Before
   // the agents may connect.
   void SetFencedHandler(std::function<void(const fleet::Fenced&)> fenced);
+  // Where operators' dismissals are kept; it outlives the coordinator. Before the first request.
+  void SetDismissals(store::AttentionStore* dismissals) { dismissals_ = dismissals; }
   // Events of the fleet that are older than `age` are deleted from now on; without it none is.
   void KeepEvents(Millis age);
   // Ends the loop; rollouts go on when the controller starts again.
@@ -110,6 +113,9 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   StatusOr<rollout::World> ObserveForPlan(const rollout::PlanRequest& request,
                                           const rollout::ClusterSpec& spec, bool with_cost,
                                           const rollout::World& nodes = {});
+  // Unless an operator has dismissed it.
+  StatusOr<std::optional<rollout::UnfinishedRestore>> UnfinishedRestoreOf(
+      const std::string& cluster);
   // Has only the name if the cluster's file is missing or invalid.
   rollout::ClusterSpec SpecOrName(const std::string& cluster) const;
   StatusOr<RolloutId> Resolve(const std::string& reference) const;
@@ -138,6 +144,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   Status HandOver(const rollout::Plan& plan, const std::string& by);
 
   store::RolloutStore& store_;
+  store::AttentionStore* dismissals_ = nullptr;
   fleet::Agents& agents_;
   fleet::Leftovers& leftovers_;
   SpecFinder find_spec_;

@@ -51,6 +51,7 @@ drover_room(drover_planning
     planning/versions/releases.cc
     planning/snapshots/repository_setup.cc
     planning/snapshots/restore.cc
+    planning/snapshots/restore_obstacles.cc
     planning/safeguards.cc
     planning/same_members.cc
     planning/services.cc
@@ -124,6 +125,7 @@ drover_room(drover_rollout
     repair/repair_steps.cc repair/restored_backup.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
+    rollback/planned_loss.cc
     rollback/restore_check.cc
     rollback/revert_plan.cc
     rollback/rollback.cc

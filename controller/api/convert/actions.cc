@@ -96,7 +96,10 @@ class Offer {
     if (history_ != nullptr &&
         !rollout::FindRollbackToRevert(rollout_.id, history_->rollouts()).ok())
       return;
-    Add(pb::ACTION_PURPOSE_REVERT, "Returns to the data and version from before this rollback.",
+    const std::string& first = rollout_.plan->undo->first_attempt;
+    Add(pb::ACTION_PURPOSE_REVERT,
+        "Returns to the data and version from before " +
+            (first.empty() ? "this rollback" : "rollback " + first) + ".",
         "drover rollout revert " + id_, CostOfRevert(rollout_));
   }
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "common/base/words.h"
+#include "controller/rollout/planning/snapshots/restore_obstacles.h"
 #include "controller/rollout/rollback/rollback.h"
-#include "controller/rollout/rollback/undo_validation.h"
 
 namespace drover::api {
 namespace {
@@ -82,8 +82,11 @@ std::string CostOfRollback(const Rollout& upgrade, std::optional<int> tier) {
     cost = "stops the cluster, and loses any writes since the volume backups";
   } else if (tier == 3) {
     cost = "stops the cluster, and loses all writes since the snapshot";
-    if (LacksAdminCertificate(upgrade.plan->spec))
+    if (const auto& obstacles = upgrade.plan->restore_obstacles; !obstacles.empty()) {
+      cost += "; it is refused unless this is fixed: " + Joined(obstacles, "; ");
+    } else if (LacksAdminCertificate(upgrade.plan->spec)) {  // in a plan of an earlier release
       cost += "; the cluster file must name the admin certificate";
+    }
   }
   return upgrade.plan->request.from_files ? cost + "; revert the Compose files first" : cost;
 }

@@ -43,6 +43,7 @@ bool IsAboutHealth(Session& session, const v1::AttentionItem& item, const v1::Cl
     case v1::ATTENTION_KIND_CLUSTER_NODE_UNHEALTHY:
       return HasBadVerdict(cluster);
     case v1::ATTENTION_KIND_ROLLOUT_PROBLEM: {
+      if (item.severity() == v1::SEVERITY_CRITICAL) return true;  // the cluster lacks its data
       // An item about a write block stays after the block has ended.
       const auto rollout = FetchRolloutNow(session, item.rollout_id());
       return !rollout || std::ranges::any_of(rollout->problems(), &v1::StackProblem::has_service);

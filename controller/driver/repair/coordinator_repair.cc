@@ -11,6 +11,7 @@
 #include "controller/driver/repair/volume_advice.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/planning/snapshots/unfinished_restore.h"
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/repair/repair_plan.h"
@@ -120,6 +121,14 @@ bool AdviseIfNewCluster(const rollout::UpgradeHistory& history, const rollout::W
   return true;
 }
 
+// Starting its nodes would not bring the data back.
+void AdviseOnUnfinishedRestore(const rollout::UnfinishedRestore& restore, RepairReport* report) {
+  const rollout::UnfinishedRestoreText text = rollout::TextOf(restore);
+  report->Advise({"After rollback " + restore.rollback + ", " + text.problem + ". To finish it:",
+                  text.finish});
+  report->Advise({"To get the data from before it back:", text.revert});
+}
+
 std::vector<rollout::CheckResult> HealthProblems(std::vector<rollout::CheckResult> checks,
                                                  bool with_files) {
   std::erase_if(checks, [with_files](const rollout::CheckResult& check) {
@@ -157,9 +166,17 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
                          .request = draft.request};
   const rollout::World world = observer_.Observe(draft.spec, options);
   RepairReport report;
-  DROVER_ASSIGN_OR_RETURN(report.nodes, rollout::Diagnose(draft.spec, world));
+  auto nodes = rollout::Diagnose(draft.spec, world);
+  if (nodes.ok()) report.nodes = std::move(*nodes);
   AdviseOnPausedNodes(&report);
   DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(store_, request.cluster));
+  DROVER_ASSIGN_OR_RETURN(const auto restore, UnfinishedRestoreOf(request.cluster));
+  const bool is_restoring = !open.empty() && open.front().phase != rollout::Phase::kPaused;
+  if (restore && !is_restoring && !request.restored) {
+    AdviseOnUnfinishedRestore(*restore, &report);
+    return report;
+  }
+  DROVER_RETURN_IF_ERROR(nodes.status());
   if (!open.empty()) {
     report.Advise(
         {"A rollout of this cluster is open, and has to end first. For its state and your choices:",

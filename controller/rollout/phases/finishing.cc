@@ -18,12 +18,14 @@
 #include "controller/rollout/node/goals.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/phases/snapshotting.h"
 #include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
 
 namespace drover::rollout {
@@ -110,12 +112,14 @@ void AddUndone(Engine& e, const World& world) {
         CompareSection(kIndexSection, ExpectedInventory(e.r()), *e.r().inventory);
     if (!indexes.added.empty()) e.r().outcome.push_back("not kept: " + Join(indexes.added, 20));
     // Clients may have written since the restore, so the earlier count is the better one.
-    const auto& restored =
-        undo.expected.documents.empty() ? world.contents.documents : undo.expected.documents;
-    const uint64_t lost = DocumentsAdded(restored, e.r().inventory->documents);
-    if (undo.tier == 3 && !restored.empty() && lost > 0)
+    const Inventory restored =
+        undo.expected.documents.empty() ? TakeInventory(e.plan().spec, world) : undo.expected;
+    const uint64_t lost = DocumentsAdded(restored, *e.r().inventory);
+    if (undo.tier == 3 && !restored.documents.empty() && lost > 0)
       e.r().outcome.push_back("documents that were not restored: about " + std::to_string(lost));
   }
+  if (!undo.first_attempt.empty())
+    e.r().outcome.push_back(DescribeFirstAttempt(undo, RetainedName(e.r().id)));
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).aside.empty()) continue;
     e.r().outcome.push_back(Routine(e, "kept: the volume of " + e.planned(i).name +
@@ -264,6 +268,7 @@ void ReportComparison(Engine& e, const World& world) {
   if (!e.plan().snapshot.empty()) {
     e.r().outcome.push_back(
         Routine(e, "snapshot: " + e.r().SnapshotName() + " in " + e.plan().SnapshotRepository()));
+    ReportSnapshot(e, world);
   } else if (!e.plan().undo) {
     e.r().outcome.push_back(Routine(e, "backup: " + DescribeBackup(e.plan())));
   }
@@ -282,7 +287,9 @@ void AdvanceFinishing(Engine& e) {
   look.with_hosts = e.plan().ChangesImages() || AnySkipped(e) || repository;
   look.with_repository = repository;
   look.with_operations = e.plan().StopsAll();
-  look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
+  look.with_way_back = e.plan().undo ? e.plan().undo->tier == 3 : NeedsSnapshotToGoBack(e.r());
+  // The owner may have fixed the Compose files since the plan.
+  if (look.with_way_back && !e.plan().restore_obstacles.empty()) look.with_hosts = true;
   e.Do(kOwnSlot, "verify", look);
 }
 

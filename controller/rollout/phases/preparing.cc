@@ -31,7 +31,7 @@ void Refuse(Engine& e, Refused refused, const World& world, const std::string& r
   // takes nothing back, so that no end is reached there: it goes on once what refused it is mended.
   const bool down = e.plan().undo && !world.cluster_error.empty();
   if (down && (e.plan().StopsAll() || OwesAnything(e))) {
-    NoteWhoIsDown(e, world);
+    if (!IsOwnFault(world.cluster_fault)) NoteWhoIsDown(e, world);
     e.r().resume_phase = Phase::kChecking;
     return Pause(e, reason);
   }

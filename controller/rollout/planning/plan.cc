@@ -18,6 +18,7 @@
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
+#include "controller/rollout/planning/snapshots/restore_obstacles.h"
 #include "controller/rollout/planning/snapshots/snapshot_cost.h"
 #include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/windows.h"
@@ -397,6 +398,8 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   if (!request.adopt && !plan.OfService() && plan.ChangesVersion())
     DROVER_RETURN_IF_ERROR(AddHops(world, &plan));
   if (request.adopt) Adopt(world, &plan);
+  if (plan.ChangesVersion() && !plan.snapshot.empty())
+    plan.restore_obstacles = FindRestoreObstacles(plan, world);
   CompleteDrainPlan(world, &plan);
   AddSafeguards(world, &plan);
   AddUnattendedChecks(plan, world, &plan.checks);

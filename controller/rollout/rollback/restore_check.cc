@@ -2,6 +2,7 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
 namespace {
@@ -76,6 +77,8 @@ CheckResult CheckFilesAndSpace(const Plan& plan, const World& world) {
 RuleVerdict DataCanBeReplaced(const StopGate& gate) {
   const Engine& e = gate.e;
   if (!e.plan().undo && !e.plan().request.repair) return verdict::Pass{};
+  if (e.plan().undo && !NewImageRan(e.r()) && IsOwnFault(gate.world.cluster_fault))
+    return verdict::Pause{"Drover cannot access the cluster: " + gate.world.cluster_error};
   for (const int i : gate.batch) {
     if (e.member(i).NewImageRan() || e.member(i).backup.taken()) continue;
     const std::string obstacle = DataObstacleOf(e.planned(i), gate.world).value_or("");

@@ -9,7 +9,8 @@ namespace drover::rollout {
 // B10, of a rollback, revert or repair.
 CheckResult CheckFilesAndSpace(const Plan& plan, const World& world);
 
-// The same right before the stop, for the nodes whose data has not been touched.
+// The same right before the stop, for the nodes whose data has not been touched. A rollback
+// also needs its access to the cluster (B5).
 RuleVerdict DataCanBeReplaced(const StopGate& gate);
 
 }  // namespace drover::rollout

@@ -8,6 +8,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/snapshot_loss.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_plan.h"
 
@@ -67,6 +68,18 @@ Undo ReversedUndo(const Rollout& rollback) {
     undo.exclusions.push_back(one.node);
   if (rollback.inventory) undo.expected = *rollback.inventory;
   return undo;
+}
+
+// Each has retained the data of the attempt before it.
+std::string DescribeLaterAttempts(const Rollout& first, const std::vector<Rollout>& newest) {
+  std::vector<std::string> retained;
+  for (const Rollout& later : newest) {
+    if (later.id == first.id) break;
+    if (IsRevertible(later)) retained.push_back(RetainedName(later.id));
+  }
+  if (retained.empty()) return "";
+  return "; it returns the data from before the first attempt, rollback " + first.id.str() +
+         "; what was written between the attempts stays only in the leftover " + Join(retained);
 }
 
 }  // namespace
@@ -141,7 +154,8 @@ Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgra
   return plan;
 }
 
-void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan) {
+void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan,
+                    const std::vector<Rollout>& newest) {
   plan->created_at = world.at;
   plan->undo->start_uuid = UuidIfRunBy(plan->members, world);
   std::set<std::string> confirmed;  // nodes whose agents reported the move
@@ -171,13 +185,17 @@ void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan) {
     undo.lossy = false;
     undo.loss = "no loss";
   }
+  const Inventory now = TakeInventory(plan->spec, world);
   if (undo.lossy && undo.operations && world.cluster_error.empty()) {
     if (const auto written = WrittenSince(*undo.operations, world.cluster))
       undo.loss += " (operations so far: " + std::to_string(*written) + ")";
+  } else if (undo.lossy && rollback.plan->undo->tier == 3 && !now.documents.empty()) {
+    undo.loss += " (documents so far: about " +
+                 std::to_string(DocumentsAdded(rollback.plan->undo->expected, now)) + ")";
   }
-  const std::vector<std::string> newer =
-      NewerObjects(undo.expected, TakeInventory(plan->spec, world));
+  const std::vector<std::string> newer = NewerObjects(undo.expected, now);
   if (undo.lossy && !newer.empty()) undo.loss += "; not kept: " + Join(newer, 20);
+  undo.loss += DescribeLaterAttempts(rollback, newest);
   plan->checks = RunUndoChecks(*plan, world);
 }
 

@@ -28,7 +28,8 @@ Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgra
                  const ClusterSpec& spec);
 
 // Adds what was observed for the draft, and the checks.
-void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan);
+void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan,
+                    const std::vector<Rollout>& newest = {});
 
 // B4 of a revert: the data is still there, and the agents can move it back.
 Finding CheckRetainedData(const Plan& plan, const World& world);

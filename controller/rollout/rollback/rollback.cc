@@ -13,7 +13,6 @@
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/late_count.h"
 #include "controller/rollout/rollback/undo_files.h"
-#include "controller/rollout/rollback/undo_validation.h"
 
 namespace drover::rollout {
 namespace {
@@ -343,10 +342,10 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
   if (!plan.snapshot.empty() && plan.mixed_versions) {
     ways.push_back("after that: none, as " + WhyNoTierThree(plan));
   } else if (!plan.snapshot.empty()) {
-    std::string when = "at any time";
-    if (LacksAdminCertificate(plan.spec))
-      when = "once the cluster file names the admin certificate";
-    if (CannotRegisterRepository(plan.checks)) when = "not until the warning of P17 is fixed";
+    const std::string when =
+        plan.restore_obstacles.empty()
+            ? "at any time"
+            : "not until this is fixed (" + Joined(plan.restore_obstacles, "; ") + ")";
     ways.push_back(when + ": a fresh cluster of " + old +
                    " from the snapshot, loses what was written since (tier 3)");
   }

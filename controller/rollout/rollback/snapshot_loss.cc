@@ -6,15 +6,39 @@
 #include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
+namespace {
 
-uint64_t DocumentsAdded(const std::map<std::string, uint64_t>& before,
-                        const std::map<std::string, uint64_t>& after) {
+// An index of the same name in `before` is then another one.
+bool IsNewerThan(const Inventory& before, const Inventory& now, const std::string& index) {
+  const auto created = now.created.find(index);
+  if (created == now.created.end()) return false;
+  if (const auto was = before.created.find(index); was != before.created.end())
+    return was->second != created->second;
+  return before.at != Time() && std::cmp_greater(created->second, ToUnixMillis(before.at));
+}
+
+std::string DocumentsInWords(uint64_t count) {
+  return std::to_string(count) + (count == 1 ? " document" : " documents");
+}
+
+}  // namespace
+
+uint64_t DocumentsAdded(const Inventory& before, const Inventory& now) {
   uint64_t added = 0;
-  for (const auto& [index, count] : after) {
-    if (IsUserIndex(index))
-      added += count - std::min(count, before.contains(index) ? before.at(index) : 0);
+  for (const auto& [index, count] : now.documents) {
+    if (!IsUserIndex(index)) continue;
+    const bool has_grown = before.documents.contains(index) && !IsNewerThan(before, now, index);
+    added += count - std::min(count, has_grown ? before.documents.at(index) : 0);
   }
   return added;
+}
+
+std::string DescribeFirstAttempt(const Undo& undo, const std::string& retained) {
+  const uint64_t count = undo.documents_of_first_attempt;
+  return "a revert returns the data from before rollback " + undo.first_attempt +
+         (count == 0 ? ""
+                     : ", with about " + DocumentsInWords(count) + " that the snapshot lacks") +
+         "; the data that this rollback replaces stays only in the leftover " + retained;
 }
 
 void ExpectIndexesOf(const SnapshotView& snapshot, Inventory* expected) {
@@ -26,13 +50,19 @@ void ExpectIndexesOf(const SnapshotView& snapshot, Inventory* expected) {
   indexes = std::move(kept);
 }
 
-std::string UnnamedLoss(const Inventory& expected, const Inventory& now) {
-  std::string loss;
-  if (expected.documents.empty() || now.documents.empty()) {
-    loss = "; the lost documents could not be counted";
-  } else if (const uint64_t added = DocumentsAdded(expected.documents, now.documents); added > 0) {
-    loss = "; about " + std::to_string(added) + (added == 1 ? " document" : " documents") +
-           " so far, and any updates and deletions";
+std::string UnnamedLoss(const Inventory& expected, const Inventory& now, bool is_same_cluster) {
+  const uint64_t added = DocumentsAdded(expected, now);
+  const bool is_all = added == DocumentsAdded({}, now);
+  std::string loss = is_same_cluster ? "" : "; the present cluster is not the one of the snapshot";
+  const auto indexes = now.sections.find(kIndexSection);
+  const bool has_none = indexes != now.sections.end() && indexes->second == InventorySection();
+  if (!is_same_cluster && (has_none || (is_all && !now.documents.empty()))) {
+    loss += added == 0 ? ", and has no documents"
+                       : ", and all that it holds is lost: " + DocumentsInWords(added) + " so far";
+  } else if (expected.documents.empty() || now.documents.empty()) {
+    loss += "; the lost documents could not be counted";
+  } else if (added > 0) {
+    loss += "; about " + DocumentsInWords(added) + " so far, and any updates and deletions";
   }
   if (!CompareSection(kSettingSection, expected, now).error.empty())
     loss += "; changes to settings and templates are lost too, and could not be listed";

@@ -3,22 +3,24 @@
 #define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_SNAPSHOT_LOSS_H_
 
 #include <cstdint>
-#include <map>
 #include <string>
 
-#include "controller/rollout/planning/inventory.h"
+#include "controller/rollout/planning/plan.h"
 
 namespace drover::rollout {
 
-// By how many documents the users' indexes have grown, new ones included.
-uint64_t DocumentsAdded(const std::map<std::string, uint64_t>& before,
-                        const std::map<std::string, uint64_t>& after);
+// By how many documents the users' indexes have grown. One that was created since counts in full,
+// even if it has the name of an earlier one.
+uint64_t DocumentsAdded(const Inventory& before, const Inventory& now);
+
+// Which data a revert returns, for a rollback with a `first_attempt`. `retained` names its own.
+std::string DescribeFirstAttempt(const Undo& undo, const std::string& retained);
 
 // Without an inventory from the time of the snapshot, its own list of indexes is all there is.
 void ExpectIndexesOf(const SnapshotView& snapshot, Inventory* expected);
 
 // What a restore of the snapshot loses besides the objects that can be named.
-std::string UnnamedLoss(const Inventory& expected, const Inventory& now);
+std::string UnnamedLoss(const Inventory& expected, const Inventory& now, bool is_same_cluster);
 
 }  // namespace drover::rollout
 

@@ -11,6 +11,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/snapshots/restore_obstacles.h"
 #include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -195,24 +196,6 @@ Finding WayHolds(const Plan& plan, const World& world) {
   return Pass(undo.loss);
 }
 
-const std::string* EnvironmentOf(const PlannedMember& member, const World& world,
-                                 const std::string& name) {
-  const ServiceView* service = world.Service(member.host, member.project, member.service);
-  if (service == nullptr) return nullptr;
-  const auto found = service->environment.find(name);
-  return found == service->environment.end() ? nullptr : &found->second;
-}
-
-// The nodes whose discovery makes a new cluster; empty where the member is told none.
-std::string BootstrapOf(const PlannedMember& member, const World& world) {
-  for (const char* name :
-       {"cluster.initial_cluster_manager_nodes", "cluster.initial_master_nodes"}) {
-    if (const std::string* value = EnvironmentOf(member, world, name)) return *value;
-  }
-  const std::string* type = EnvironmentOf(member, world, "discovery.type");
-  return type != nullptr && *type == "single-node" ? member.name : "";
-}
-
 // An empty node that is told to make a cluster with itself alone would not look for the old one.
 Finding JoinsTheOldCluster(const Plan& plan, const World& world) {
   for (const PlannedMember& member : plan.members) {
@@ -240,24 +223,6 @@ std::string HowToAddAdminCertificate(const Plan& plan, const World& world) {
   return remedy;
 }
 
-// The list may be from before nodes were added or removed. One without a node's name has addresses.
-Problem BootstrapProblem(const Plan& plan, const World& world) {
-  for (const PlannedMember& member : plan.members) {
-    const std::string list = BootstrapOf(member, world);
-    std::string names = "," + list + ",";
-    std::erase(names, ' ');
-    const auto known = std::ranges::count_if(plan.members, [&names](const PlannedMember& one) {
-      return names.find("," + one.name + ",") != std::string::npos;
-    });
-    if (!IsManager(member) || known == 0 || 2 * known > std::ranges::count(list, ',') + 1) continue;
-    return {"a new cluster would not form: cluster.initial_cluster_manager_nodes of " +
-                member.name + " is " + list +
-                ", and half or more of these are not nodes of the cluster",
-            "set it to the names of the current cluster managers"};
-  }
-  return {};
-}
-
 Finding NodesMatchTheCluster(const Plan& plan, const World& world) {
   if (const auto conflicts = MembershipConflicts(plan, {}, world); !conflicts.empty()) {
     return BlockOf(conflicts);
@@ -275,33 +240,51 @@ Finding NodesMatchTheCluster(const Plan& plan, const World& world) {
 }
 
 Finding NewClusterForms(const Plan& plan, const World& world) {
-  std::vector<std::string> untold;
   for (const PlannedMember& member : plan.members) {
     if (world.Service(member.host, member.project, member.service) == nullptr) {
       return Block("the Compose configuration of " + member.name + " could not be read",
                    "see drover host show " + member.host);
     }
-    if (IsManager(member) && !member.added && BootstrapOf(member, world).empty()) {
-      untold.push_back(member.name);
-    }
-  }
-  if (!untold.empty()) {
-    return Block("a new cluster would not form: " + Join(untold) +
-                     " has no cluster.initial_cluster_manager_nodes in its environment",
-                 "set it in the Compose files, with the names of all cluster managers, and take it "
-                 "out again afterwards");
   }
   if (const Problem problem = BootstrapProblem(plan, world); !problem.empty()) {
     return Block(problem.what, problem.remedy);
   }
-  if (LacksAdminCertificate(plan.spec)) {
-    return Block("restoring the security index needs an admin certificate",
-                 HowToAddAdminCertificate(plan, world));
-  }
+  if (LacksAdminCertificate(plan.spec))
+    return Block(kNeedsAdminCertificate, HowToAddAdminCertificate(plan, world));
   return Pass("every cluster manager can bootstrap a new cluster");
 }
 
+// The checks that ask the cluster accept less of one that is down. This one may be running.
+void RefuseWithoutAccess(const World& world, std::vector<CheckResult>* results) {
+  std::erase_if(*results, [](const CheckResult& one) {
+    return one.id == "B4" || one.id == "B5" || one.id == "B7" || one.id == "B9";
+  });
+  const bool is_local = world.cluster_fault == AccessFault::kLocalFile;
+  results->insert(results->begin() + 3,
+                  Result("B5", "Cluster access",
+                         Block("Drover cannot access the cluster: " + world.cluster_error,
+                               std::string("fix that, then try again") +
+                                   (is_local ? ""
+                                             : ". If the new version has broken the login or the "
+                                               "certificates, stop the nodes first"))));
+}
+
 }  // namespace
+
+std::string DescribeRollbackObstacles(const Rollout& upgrade, const World& world) {
+  Plan plan = *upgrade.plan;
+  plan.spec = CurrentFile(plan, world);
+  plan.snapshot = upgrade.SnapshotName();
+  plan.repository = StoredRepository(*upgrade.plan);
+  plan.checks = upgrade.checks;
+  plan.undo.emplace();
+  std::vector<std::string> obstacles = FindRestoreObstacles(plan, world);
+  if (const Finding held = SnapshotHolds(plan, world); held.verdict == Verdict::kBlock)
+    obstacles.push_back(held.evidence);
+  if (obstacles.empty()) return "";
+  return "a rollback from the snapshot is not possible until this is fixed: " +
+         Joined(obstacles, "; ");
+}
 
 std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   std::vector<CheckResult> results = {
@@ -325,6 +308,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   if (plan.request.from_files) results.push_back(CheckRevertedFiles(plan, world));
   results.push_back(Result("B9", "Node membership", NodesMatchTheCluster(plan, world)));
   results.push_back(CheckFilesAndSpace(plan, world));
+  if (IsOwnFault(world.cluster_fault)) RefuseWithoutAccess(world, &results);
   return results;
 }
 

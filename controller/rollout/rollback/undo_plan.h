@@ -17,8 +17,10 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World&
 
 // `request` comes from UndoRequest and `world` was seen with it, hosts included.
 // FAILED_PRECONDITION where something of the undone rollout is not known that the way back needs.
+// `newest` has the rollouts since `upgrade`, newest first.
 StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const Rollout& upgrade,
-                            const ClusterSpec& spec, const World& world, const History& history);
+                            const ClusterSpec& spec, const World& world, const History& history,
+                            const std::vector<Rollout>& newest = {});
 
 // The image that a member ran before the upgrade, also if `plan` found it upgraded already.
 std::string OriginalImage(const PlannedMember& member, const Plan& plan);
@@ -35,6 +37,10 @@ std::string CopyName(const PlannedMember& member, const std::string& copy);
 // undo_checks.cc: B1 to B5, in place of the checks of an upgrade: a cluster that is down or
 // broken is no reason not to go back.
 std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world);
+
+// Why those checks would refuse a rollback from the snapshot of `upgrade`, as a line for its
+// outcome; empty if `world` shows no reason.
+std::string DescribeRollbackObstacles(const Rollout& upgrade, const World& world);
 
 }  // namespace drover::rollout
 

@@ -7,6 +7,8 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
+#include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/snapshots/restore_obstacles.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -79,42 +81,33 @@ Finding JudgeRollbackPlugins(const Plan& plan, const World& world) {
                     "nothing to do: it is checked after the pull");
 }
 
-// The trial restore uses the present registration, the new cluster the plan's copy without secrets.
-bool RegistrationNeedsSecret(const Plan& plan, const World& world) {
-  const auto has_secret = [&plan](const RepositoryView& one) {
-    return one.name == plan.repository.name &&
-           LacksSecret({one.name, one.type, WithoutSecrets(one.settings)});
-  };
-  return has_secret(plan.repository) ||
-         std::ranges::any_of(world.contents.repositories, has_secret);
-}
-
 Finding JudgeRestoreRequests(const Plan& plan, const World& world) {
-  if (RegistrationNeedsSecret(plan, world)) {
-    return Block(
-        "repository " + plan.repository.name +
-            " has a secret in its settings, which Drover does not store for the new cluster",
-        "move access keys to the nodes' keystores and register the repository without them. If the "
-        "secret is in a URL, restore by hand");
-  }
+  if (const Problem secret = SecretProblem(plan, world); !secret.empty())
+    return Block(secret.what, secret.remedy);
   if (LacksAdminCertificate(plan.spec)) {
     return NotChecked("the requests need the admin certificate", "see B5");
   }
-  const Status status =
-      world.restore_validation.value_or(Unavailable("no running cluster could read the snapshot"));
+  if (!world.restore_validation) {
+    return NotChecked(
+        "no running cluster could read the snapshot. A data stream that rolled over during it "
+        "returns without the backing indexes created meanwhile",
+        "if the restore fails, drover rollout revert brings the present data back");
+  }
+  const Status& status = *world.restore_validation;
+  if (status.ok() && !world.rolled_over.empty())
+    return Warn(DescribeRollovers(world.rolled_over), "continue only if you accept this loss");
   if (status.ok())
     return Pass(
         "the cluster authorized each request and read the snapshot with the stored settings");
-  if (status.code() == StatusCode::kFailedPrecondition ||
-      status.code() == StatusCode::kPermissionDenied) {
-    const bool has_keys = plan.repository.type == "s3";
-    return Block(
-        Message(status),
-        std::string("fix that first: the new cluster would stay empty") +
-            (has_keys ? std::string(". If the store denies access, ") + kMoveKeysToKeystore : ""));
+  if (status.code() == StatusCode::kUnavailable) {
+    return Block(Message(status),
+                 "try again; if the cluster cannot answer this any more, stop its nodes first");
   }
-  return NotChecked(Message(status),
-                    "if the restore fails, drover rollout revert brings the present data back");
+  const bool has_keys = plan.repository.type == "s3";
+  return Block(
+      Message(status),
+      std::string("fix that first: the new cluster would stay empty") +
+          (has_keys ? std::string(". If the store denies access, ") + kMoveKeysToKeystore : ""));
 }
 
 }  // namespace

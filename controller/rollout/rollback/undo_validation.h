@@ -15,11 +15,6 @@ CheckResult CheckRestoreRequests(const Plan& plan, const World& world);
 // The registration of the repository with the snapshot of `undone`, as a new cluster gets it.
 RepositoryView StoredRepository(const Plan& undone);
 
-// Only the admin certificate can restore the security index.
-inline bool LacksAdminCertificate(const ClusterSpec& spec) {
-  return !spec.auth.username.empty() && spec.tls.client_certificate.empty();
-}
-
 // P12. No value unless a plugin was installed inside a container that the upgrade has replaced.
 std::optional<CheckResult> CheckRollbackPlugins(const Plan& plan, const World& world);
 

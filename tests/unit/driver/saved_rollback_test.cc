@@ -352,5 +352,43 @@ TEST_F(SavedRollbackTest, BackupsCountAsDeletedOnlyIfAllWereSeenToBeGone) {
   EXPECT_FALSE(HasLostItsBackups(h.rollout(), world));
 }
 
+class OneDismissal final : public store::AttentionStore {
+ public:
+  StatusOr<std::set<std::string>> ListKeys(store::AttentionSet) override {
+    return std::set<std::string>{"rollout b0b0b0b0 stack"};
+  }
+  Status ChangeKeys(store::AttentionSet, const std::set<std::string>&,
+                    const std::set<std::string>&) override {
+    return OkStatus();
+  }
+};
+
+TEST_F(SavedRollbackTest, ARepairOfAnEmptiedClusterNamesTheRollbackAndTheRevert) {
+  Harness upgrade;
+  upgrade.Ask(rollout::Request::kStart);
+  upgrade.Run();
+  Harness back = rollout::testing::Back(upgrade, rollout::testing::UndoOf(upgrade, 3).value());
+  back.Ask(rollout::Request::kStart);
+  back.Run([&back] { return back.rollout().refill.repository_registered; });
+  Rollout closed = back.rollout();
+  closed.phase = Phase::kAborted;
+  closed.outstanding.clear();
+  Keep(upgrade.rollout());
+  Keep(closed);
+  const auto commands = [this] {
+    rollout::PlanRequest request;
+    request.cluster = "search-prod";
+    const auto report = coordinator_->PlanRepair(request, true, "tester");
+    std::vector<std::string> list;
+    for (const auto& one : report.value_or(RepairReport()).advice) list.push_back(one.command);
+    return list;
+  };
+  EXPECT_THAT(commands(), ::testing::ElementsAre("drover rollout rollback 7f3c9a1e",
+                                                 "drover rollout revert b0b0b0b0"));
+  OneDismissal dismissal;
+  coordinator_->SetDismissals(&dismissal);
+  EXPECT_THAT(commands(), Not(Contains("drover rollout revert b0b0b0b0")));
+}
+
 }  // namespace
 }  // namespace drover::driver

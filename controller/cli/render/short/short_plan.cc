@@ -105,7 +105,7 @@ std::string BackupInWords(const v1::Plan& plan) {
 }
 
 std::string RestoreInWords(const v1::Plan& plan) {
-  if (!plan.reverts().empty()) return "the data from before the rollback";
+  if (!plan.reverts().empty()) return "the data from before rollback " + Sanitize(plan.reverts());
   if (plan.tier() == 1) return "the data from the other nodes' replicas";
   return plan.tier() == 2 ? "the volume backup" : "snapshot " + plan.snapshot();
 }

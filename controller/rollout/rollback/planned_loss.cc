@@ -1,0 +1,110 @@
+#include "controller/rollout/rollback/planned_loss.h"
+
+#include <algorithm>
+#include <string>
+
+#include "controller/model/ism_index.h"
+#include "controller/rollout/checks/calls.h"
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/snapshot_loss.h"
+
+namespace drover::rollout {
+
+// A plan of an earlier release does not list them, and then the cluster may.
+void AddRepositoriesInUse(const Rollout& undone, const World& world, Plan* plan) {
+  const auto& planned = undone.plan->repositories_in_use;
+  std::vector<std::string> missing;
+  for (const RepositoryView& used : planned.empty() ? world.repositories_in_use : planned) {
+    if (!used.exists) {
+      missing.push_back(used.name);
+    } else if (LacksSecret({used.name, used.type, used.settings})) {
+      plan->undo->loss += "; searchable snapshots in " + used.name +
+                          " stay red until you register that repository: its URL has a secret";
+    } else if (used.name != plan->repository.name) {
+      plan->repositories_in_use.push_back(used);
+    }
+  }
+  if (missing.empty()) return;
+  plan->undo->loss += "; searchable snapshots in " + Join(missing) +
+                      " do not come back: no such repository is registered";
+}
+
+void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
+  Undo& undo = *plan->undo;
+  if (undone.inventory) {
+    undo.expected = *undone.inventory;
+  } else if (const RepositoryView& known = undone.plan->repository; known.exists) {
+    undo.expected.repositories = {{known.name, known.type, known.settings}};
+  }
+  if (undo.tier == 3 && undone.inventory && world.way_back && IsWhole(*world.way_back))
+    ExpectIndexesOf(*world.way_back, &undo.expected);
+  const bool answers = !undo.start_uuid.empty();
+  const bool is_same_cluster = undo.start_uuid == plan->ClusterUuid();
+  const Inventory now = TakeInventory(plan->spec, world);
+  if (is_same_cluster) TakeRepositories(now, &undo.expected);
+  if (undo.tier == 3) {
+    undo.loss += answers ? UnnamedLoss(undo.expected, now, is_same_cluster)
+                         : "; the lost documents could not be counted";
+  }
+  for (const RepositorySpec& one : undo.expected.repositories) {
+    const auto holds_it = [&one](const PlannedMember& member) {
+      return one.settings.contains("location") &&
+             Covers(member.data_path, one.settings.at("location"));
+    };
+    if (std::ranges::any_of(plan->members, holds_it)) {
+      undo.loss += "; repository " + one.repository +
+                   " is inside the data directory, so its present snapshots move to .drover-kept";
+    }
+    if (undo.tier != 3 || !LacksSecret(one)) continue;
+    undo.loss +=
+        "; repository " + one.repository + " has a secret, so register it yourself afterwards: " +
+        PutRepository(one.repository, one.type, {one.settings.begin(), one.settings.end()});
+  }
+  if (undo.tier == 3 && plan->spec.HasCredentials())
+    undo.loss += "; users, roles and passwords return to those in the snapshot";
+  const bool has_ism =
+      plan->documents.contains(kIsmIndex) ||
+      (world.way_back && std::ranges::count(world.way_back->indices, std::string(kIsmIndex)) > 0);
+  if (undo.tier == 3 && has_ism) {
+    undo.loss +=
+        "; each index returns to the ISM policy and state that it had in the snapshot, and repeats "
+        "the actions of that state";
+  }
+  if (!answers) return;
+  std::vector<std::string> newer = NewerObjects(undo.expected, now);
+  for (const auto& [name, at] : world.contents.deleted_indices) {
+    const std::string object = IndexObject(name);
+    const bool is_back = now.sections.at(kIndexSection).objects.contains(object);
+    if (is_back && undone.inventory && at >= undo.expected.at &&
+        std::ranges::count(newer, object) == 0) {
+      newer.push_back(object);
+    }
+  }
+  for (const RecordedSetting& ours : undone.cleanup.settings())
+    std::erase(newer, SettingObject(ours.name));
+  if (newer.empty()) return;
+  const auto& adopted = undone.plan->adopted;
+  undo.loss += "; created or changed since rollout " +
+               (adopted && undo.tier == 3 ? adopted->rollout : undo.rollout) +
+               " began, and not kept: " + Join(newer, 20);
+}
+
+void AddFirstAttempt(const std::vector<Rollout>& newest, Plan* plan) {
+  Undo& undo = *plan->undo;
+  const auto last = std::ranges::find_if(newest, [&undo](const Rollout& one) {
+    return IsRevertible(one) && one.plan->undo->rollout == undo.rollout;
+  });
+  if (last == newest.end()) return;
+  const StatusOr<const Rollout*> first = FindRollbackToRevert(last->id, newest);
+  if (!first.ok() || !(*first)->plan->StopsAll()) return;
+  undo.first_attempt = (*first)->id.str();
+  if (const auto& retained = (*first)->inventory;
+      retained && undo.tier == 3 && !undo.expected.documents.empty())
+    undo.documents_of_first_attempt = DocumentsAdded(undo.expected, *retained);
+  undo.loss += "; " + DescribeFirstAttempt(undo, RetainedName(RolloutId(plan->id.str())));
+}
+
+}  // namespace drover::rollout
