@@ -153,7 +153,13 @@ Status CheckHosts(const rollout::ClusterSpec& spec, const std::string& file_name
 }
 
 Status CheckCredentialFiles(const rollout::ClusterSpec& spec, const std::string& file_name) {
-  const Status status = opensearch::LoadConnectionSettings(spec).status();
+  Status status = opensearch::LoadConnectionSettings(spec).status();
+  if (status.code() == StatusCode::kNotFound) {
+    // Single-host mode has the password file only while a command needs it.
+    rollout::ClusterSpec without_password = spec;
+    without_password.auth = {};
+    status = opensearch::LoadConnectionSettings(without_password).status();
+  }
   return status.ok() ? status : InvalidArgument(file_name + ": " + Message(status));
 }
 

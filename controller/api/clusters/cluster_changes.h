@@ -20,7 +20,7 @@ Status CheckHosts(const rollout::ClusterSpec& spec, const std::string& file_name
                   const std::vector<rollout::HostView>& hosts);
 
 // INVALID_ARGUMENT if the controller cannot read a certificate, key or password that the file
-// names.
+// names. A password file may be created later.
 Status CheckCredentialFiles(const rollout::ClusterSpec& spec, const std::string& file_name);
 
 // What may be wrong and is no error, because hosts come and go: an agent that is not connected, a

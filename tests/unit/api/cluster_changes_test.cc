@@ -54,6 +54,8 @@ TEST(WarningsTest, WhatMayBeWrongButComesAndGoes) {
 
 TEST(CheckCredentialFilesTest, AKeyThatTheControllerCannotReadIsRefused) {
   auto spec = *ParseTestFile("search h1/search/opensearch", "f");
+  spec.auth.username = "drover";
+  spec.auth.password_file = "/nonexistent/password";
   EXPECT_TRUE(CheckCredentialFiles(spec, "prod.yaml").ok());
   spec.tls.client_certificate = spec.tls.client_key = "/nonexistent/admin.pem";
   const Status status = CheckCredentialFiles(spec, "prod.yaml");
