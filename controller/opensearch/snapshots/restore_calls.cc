@@ -234,7 +234,9 @@ Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool s
                                          " is not restored, and its backing indexes return as "
                                          "ordinary indexes"));
   }
-  DROVER_RETURN_IF_ERROR(SendRestore(client, rest, sample, unmanaged));
+  // The Security plugin refuses a user's request for no index.
+  if (!rest.indices.empty() || plan.indices.empty())
+    DROVER_RETURN_IF_ERROR(SendRestore(client, rest, sample, unmanaged));
   if (!plan.separate_state) return left_out;
   const json body = {{"indices", "-*"}, {"include_global_state", true}};
   const Status state = SendOnce(client, plan, body);
