@@ -87,10 +87,12 @@ World WithSettingsBefore(const World& world, const SnapshotOrigin& origin) {
 
 Finding Soften(const CheckInput& in, const std::string& id, Finding finding) {
   if (finding.verdict != Verdict::kBlock) return finding;
+  // A node that is down may hold the red shards. It is started first, and no other node stops
+  // while they are red.
+  const std::string& status = in.world.cluster.health.status;
   const bool explained =
-      (id == "P2" && in.world.cluster.health.status == "yellow") ||
-      (id == "P3" && in.world.cluster.health.status != "red") ||
-      (id == "P4" && MembersExplained(in)) ||
+      (id == "P2" && (status == "yellow" || (status == "red" && AnyAway(in)))) ||
+      (id == "P3" && (status != "red" || AnyAway(in))) || (id == "P4" && MembersExplained(in)) ||
       (id == "P5" && (AnyAway(in) || !in.world.cluster.voting_exclusions.empty()) &&
        VotersExplained(in)) ||
       (id == "P8" && PathExplained(in));

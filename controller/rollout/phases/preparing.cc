@@ -243,7 +243,8 @@ void OnCheckingObserved(Engine& e, const World& world) {
     return Refuse(e, Refused::kStale, world, "the plan is stale: " + lost);
   }
   for (const HomelessReplicas& shard : FindRedShards(world.cluster)) {
-    if (!e.steps().needs_planned_state || std::ranges::count(plan.homeless, shard) > 0) continue;
+    if (!e.steps().needs_planned_state || plan.adopted) break;
+    if (std::ranges::count(plan.homeless, shard) > 0) continue;
     e.r().changes = {"index " + shard.index + " has turned red"};
     return Refuse(e, Refused::kStale, world, "the plan is stale: " + e.r().changes.front());
   }

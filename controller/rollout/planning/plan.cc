@@ -133,8 +133,8 @@ bool ManagersAnswer(const ClusterObservation& cluster) {
 // What the plan lets happen, so that it can be read in it: downtime, replicas without a home.
 void Admit(const ClusterObservation& cluster, const History& history, Plan* plan) {
   plan->homeless = FindHomeless(cluster);
-  // P2 decides whether a plan with red shards can start.
-  if (plan->Startable()) {
+  // P2 decides whether a plan with red shards can start. An adopted upgrade waits for them.
+  if (plan->Startable() && !plan->request.adopt) {
     for (HomelessReplicas& shard : FindRedShards(cluster))
       plan->homeless.push_back(std::move(shard));
   }

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/undo_runs.h"
@@ -133,8 +134,26 @@ TEST(AdoptPlanTest, TheStoppedMemberIsFirstAndTheUntouchedOneLast) {
   EXPECT_THAT(plan->members[1].note, HasSubstr("runs 2.19.1 already"));
 }
 
-TEST(AdoptPlanTest, AnythingElseStillBlocks) {
+TEST(AdoptPlanTest, TheNodeThatIsDownMayHoldRedShardsAndTheyAreWaitedFor) {
   World world = Interrupted();
+  world.cluster.health.status = "red";
+  for (ShardView& shard : world.cluster.shards) {
+    if (shard.index != world.cluster.shards.front().index) continue;
+    shard.state = ShardState::kUnassigned;
+    shard.node_id.clear();
+  }
+  ASSERT_FALSE(FindRedShards(world.cluster).empty());
+  const auto plan = PlanOf(world);
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  EXPECT_TRUE(plan->Startable()) << Blocking(*plan);
+  EXPECT_EQ(plan->members.front().name, "os-3");
+  for (const HomelessReplicas& shard : FindRedShards(world.cluster))
+    EXPECT_EQ(std::ranges::count(plan->homeless, shard), 0) << shard.index;
+}
+
+TEST(AdoptPlanTest, AnythingElseStillBlocks) {
+  World world = HealthyWorld();  // no node is down that could hold the red shards
+  world.adoptable = LostSnapshot();
   world.cluster.health.status = "red";
   EXPECT_THAT(Blocking(*PlanOf(world)), HasSubstr("P2"));
 
