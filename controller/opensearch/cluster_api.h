@@ -236,6 +236,12 @@ class ClusterApi {
   virtual StatusOr<std::vector<std::string>> RemovePlaceholders() {
     return std::vector<std::string>();
   }
+  // After a restore of the whole snapshot: gives each alias that rolled over while it was taken a
+  // new write index. May be repeated. Returns a sentence for each refusal.
+  virtual StatusOr<std::vector<std::string>> RestoreWriteAliases(const std::string& /*repository*/,
+                                                                 const std::string& /*snapshot*/) {
+    return std::vector<std::string>();
+  }
   // Those of the snapshot's indexes that the security plugin lets only the admin certificate
   // restore (plugins.security.system_indices, and what plugins have registered). The cluster does
   // not tell its list, so the user's right to each is tried, which restores nothing. Empty where

@@ -26,6 +26,7 @@
 #include "controller/opensearch/snapshots/restore_calls.h"
 #include "controller/opensearch/snapshots/searchable_snapshots.h"
 #include "controller/opensearch/snapshots/snapshot_calls.h"
+#include "controller/opensearch/snapshots/write_aliases.h"
 
 namespace drover::opensearch {
 namespace {
@@ -346,6 +347,12 @@ class RestClusterApi final : public ClusterApi {
   }
   StatusOr<std::vector<std::string>> RemovePlaceholders() override {
     return opensearch::RemovePlaceholders(client_);
+  }
+  StatusOr<std::vector<std::string>> RestoreWriteAliases(const std::string& repository,
+                                                         const std::string& snapshot) override {
+    DROVER_ASSIGN_OR_RETURN(const rollout::SnapshotView view, GetSnapshot(repository, snapshot));
+    if (view.state != "SUCCESS") return NotFound("snapshot " + snapshot + " is not complete");
+    return opensearch::RestoreWriteAliases(client_, view.started_at);
   }
   StatusOr<RestoreProgress> LookAtRestore(const std::vector<std::string>& indices) override {
     return opensearch::LookAtRestore(client_, indices);

@@ -16,12 +16,13 @@ from single_host_test import NEW, OLD, PAUSED
 
 SECURED_OLD = "2.19.3"
 STREAMS = ("metrics", "traces")
+ALIASES = {"audit": {"is_write_index": True}, "access": {}}
 QUICK = "min_healthy_time: 0s"
 NO_TRIAL = ("--waive", "T1", "--reason", "test")
 
 
 class Clients:
-    """Roll two data streams over, create and delete indexes, and sample the health. They keep what was acknowledged."""
+    """Roll data streams and aliases over, create and delete indexes, and sample the health. They keep what was acknowledged."""
 
     def __init__(self, client):
         self.client, self.stopped = client, threading.Event()
@@ -34,6 +35,7 @@ class Clients:
         self.client.call("POST", f"/{stream}/_rollover")
         self.client.call("PUT", f"/{stream}/_create/{self.turns}", {"@timestamp": int(time.time() * 1000)})
         self.written[stream].add(str(self.turns))
+        self.client.call("POST", f"/{list(ALIASES)[self.turns % 2]}/_rollover")
         self.client.call("PUT", f"/scratch-{self.turns}")
         self.client.call("DELETE", f"/scratch-{self.turns - 2},scratch-{self.turns - 3}?ignore_unavailable=true")
 
@@ -52,6 +54,8 @@ class Clients:
         self.client.call("PUT", "/_index_template/streams", {"index_patterns": STREAMS, "data_stream": {}})
         for stream in STREAMS:
             self.client.call("PUT", f"/_data_stream/{stream}")
+        for alias, properties in ALIASES.items():
+            self.client.call("PUT", f"/{alias}-000001", {"aliases": {alias: properties}})
         threads = [threading.Thread(target=self.repeat, args=work) for work in ((self.change, 3), (self.sample, 0.5))]
         for thread in threads:
             thread.start()
@@ -100,6 +104,8 @@ class LongTest(HealthCase):
         for stream in STREAMS:
             self.assertLessEqual(before[stream], self.ids_in(stream))
             self.spec.client.call("POST", f"/{stream}/_rollover")
+        for alias in ALIASES:
+            self.assertRegex(self.spec.client.call("POST", f"/{alias}/_doc", {})["_index"], rf"^{alias}-\d+$")
 
     def test_rollovers(self):
         with exclusive():

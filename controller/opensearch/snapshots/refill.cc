@@ -138,6 +138,9 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
     const auto left = api.RemovePlaceholders();
     DROVER_RETURN_IF_ERROR(note("the search for placeholder indexes failed", left.status()));
     if (left.ok()) sentences.insert(sentences.end(), left->begin(), left->end());
+    const auto aliases = api.RestoreWriteAliases(repository, snapshot);
+    DROVER_RETURN_IF_ERROR(note("the check of rolled-over aliases failed", aliases.status()));
+    if (aliases.ok()) sentences.insert(sentences.end(), aliases->begin(), aliases->end());
   }
   for (const rollout::RepositorySpec& one : order.repositories) {
     DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",
