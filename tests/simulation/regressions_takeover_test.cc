@@ -147,5 +147,14 @@ TEST(Regression, AnInterruptedStartDoesNotRecreateANodeThatServes) {
     AgentDiesAfterWrite host=2 count=12)");
 }
 
+TEST(Regression, AFileThatTheOtherControllerHasSetBackIsEditedAgain) {
+  ExpectNoViolation(R"(seed=8300003550 via_agents
+    NodeJoinsAndLeaves host=2 at=48979
+    SecondController at=10351
+    OtherVolume host=2 at=29333 lasts=83935
+    NodeOutOfMemory host=1
+    NodeOutOfMemory host=2)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -17,6 +17,14 @@ GoalFacts GoalFactsOf(const Engine& e, int i, const World& world) {
           .started = e.member(i).node.StartedSinceStop()};
 }
 
+// Somebody else has started its container, and the next `up` would bring the previous image back.
+bool FileNamesPreviousImage(const Engine& e, int i, const World& world) {
+  const PlannedMember& planned = e.planned(i);
+  const ServiceView* service = InspectedService(planned, world);
+  return e.plan().EditsFiles() && planned.from_image != planned.to_image && service != nullptr &&
+         service->image == planned.from_image;
+}
+
 // Then it still has the container that it had when it was done. Of many hosts one is always away.
 bool HasRunSinceItWasDone(const MemberState& m, const NodeView* node, Time observed_at) {
   return node != nullptr && node->uptime && m.step == MemberStep::kDone && m.step_since &&
@@ -61,7 +69,8 @@ bool IsDone(const Engine& e, int i, const World& world) {
   const std::optional<ContainerView>* reported = ReportOf(world, e.planned(i));
   if (facts.container == nullptr && reported != nullptr && *reported) facts.container = &**reported;
   const bool is_known = facts.container != nullptr || facts.started || goal.image.empty();
-  return is_known && !e.member(i).watch.needs_restart && Unmet(goal, facts).empty();
+  return is_known && !e.member(i).watch.needs_restart && Unmet(goal, facts).empty() &&
+         (facts.started || !FileNamesPreviousImage(e, i, world));
 }
 
 UnmetGoals FindUnmetGoals(const Engine& e, const World& world) {
