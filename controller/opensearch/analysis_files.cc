@@ -40,7 +40,7 @@ std::string FilesOf(const json& component) {
 }
 
 json RequestWith(const char* kind, const json& component) {
-  json request = {{"text", "a"}, {"tokenizer", "whitespace"}};
+  json request = {{"text", "a"}, {"tokenizer", "standard"}};
   request[kind] = std::string(kind) == "tokenizer" ? component : json::array({component});
   return request;
 }
