@@ -56,7 +56,7 @@ class LongTest(HealthCase):
         self.assertLess(time.time() - three_nodes.event_times(node, "start", began)[-1], 50)
         self.assertEqual(self.spec.client.call("GET", "/_cluster/health")["status"], "green")
         self.assertEqual(self.spec.client.call("GET", versions), before)
-        self.assert_all_run(OLD)
+        self.assertEqual([self.own_version(member) for member in self.spec.members], [OLD] * 3)
 
 
 if __name__ == "__main__":
