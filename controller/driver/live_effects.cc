@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <thread>
 #include <utility>
 
 #include "common/base/log.h"
@@ -23,7 +22,6 @@ constexpr size_t kMaxCalls = 512;
 constexpr size_t kMaxWaits = 256;
 // Each report is a commit.
 constexpr Millis kSnapshotReportGap{1'000};
-constexpr Millis kStopCheck{100};
 // More than the rollout itself waits for a snapshot that does not get further.
 constexpr Millis kLongAfter{600'000};
 constexpr Millis kLogTimeout{5'000};
@@ -59,23 +57,11 @@ Status BeginSnapshot(opensearch::ClusterApi& api, const rollout::TakeSnapshot& o
   return begun.code() == StatusCode::kAlreadyExists ? OkStatus() : begun;
 }
 
-// A snapshot that hangs: its rollout has given it up, and nobody waits for it any more.
-class StandsStill {
- public:
-  explicit StandsStill(Millis limit) : limit_(limit) {}
-  bool ForLong(const rollout::SnapshotView& seen) {
-    const auto now = std::chrono::steady_clock::now();
-    const auto mark = std::make_pair(seen.shards_done, seen.bytes_done);
-    if (mark != mark_) since_ = now;
-    mark_ = mark;
-    return now - since_ > limit_;
-  }
-
- private:
-  const Millis limit_;
-  std::pair<int, uint64_t> mark_;
-  std::chrono::steady_clock::time_point since_ = std::chrono::steady_clock::now();
-};
+rollout::SnapshotSeen SnapshotError(const rollout::ActionId& id, const rollout::SnapshotView& view,
+                                    const Status& error) {
+  const auto failed = opensearch::AsFailedSnapshot(error);
+  return {id, failed.value_or(view), failed ? "" : Message(error)};
+}
 
 std::string ErrorOf(const Status& status) { return status.ok() ? "" : Message(status); }
 
@@ -105,6 +91,15 @@ struct LiveEffects::Job {
   std::shared_ptr<const rollout::Plan> plan;
   rollout::SnapshotOrigin origin;  // of a snapshot that is to be taken
   rollout::ClusterIdentity identity;
+};
+
+struct LiveEffects::SnapshotPoll {
+  Job job;
+  rollout::TakeSnapshot order;
+  std::shared_ptr<opensearch::ClusterApi> api;
+  Time began, reported_at = {};
+  std::pair<int, uint64_t> progress = {};  // shards and bytes
+  Millis stalled = {};
 };
 
 LiveEffects::LiveEffects(Clusters& clusters, fleet::Agents& agents, WorldObserver& observer,
@@ -140,48 +135,41 @@ void LiveEffects::OnCluster(Executor& workers, const Job& job,
 
 void LiveEffects::FollowSnapshot(const Job& job, const rollout::TakeSnapshot& order) {
   calls_.Post([this, job, order] {
-    const auto report = [&](rollout::SnapshotView view, const std::string& error) {
-      if (!stopped_) report_(job.rollout, rollout::SnapshotSeen{job.id, std::move(view), error});
-    };
-    const auto report_error = [&](const rollout::SnapshotView& view, const Status& error) {
-      const auto failed = opensearch::AsFailedSnapshot(error);
-      report(failed.value_or(view), failed ? "" : Message(error));
-    };
-    StatusOr<std::shared_ptr<opensearch::ClusterApi>> api =
-        clusters_.Get(job.plan->spec, job.identity);
-    if (!api.ok()) return report({}, Message(api.status()));
     if (stopped_) return;
-    const Status begun = BeginSnapshot(**api, order, job.origin);
-    if (!begun.ok()) return report_error({}, begun);
-    StandsStill stands(job.plan->spec.rules.snapshot_stall + kLongAfter);
-    rollout::SnapshotView under_way;  // an error from here on is not one of the snapshot
-    under_way.state = "IN_PROGRESS";
-    using Steady = std::chrono::steady_clock;
-    const Steady::time_point began = Steady::now();
-    for (Steady::time_point report_at = began; !stopped_;) {
-      StatusOr<rollout::SnapshotView> view = (*api)->GetSnapshot(order.repository, order.name);
-      if (!view.ok()) return report_error(under_way, view.status());
-      const bool running = view->state == "IN_PROGRESS" || view->state == "STARTED";
-      if (!running) {
-        rollout::SnapshotSeen seen{job.id, std::move(*view), ""};
-        const Status judged = opensearch::JudgeFinishedSnapshot(**api, job.plan->documents, &seen);
-        if (!judged.ok()) return report(under_way, Message(judged));
-        if (!stopped_) report_(job.rollout, std::move(seen));
-        return;
-      }
-      if (stands.ForLong(*view)) return;
-      const Steady::time_point now = Steady::now();
-      if (now >= report_at) {
-        report(std::move(*view), "");
-        report_at = now + kSnapshotReportGap;
-      }
-      const Steady::time_point next =
-          now + rollout::SnapshotInterval(std::chrono::duration_cast<Millis>(now - began));
-      while (!stopped_ && Steady::now() < next) {
-        std::this_thread::sleep_until(std::min(next, Steady::now() + kStopCheck));
-      }
-    }
+    const auto api = clusters_.Get(job.plan->spec, job.identity);
+    const Status begun = api.ok() ? BeginSnapshot(**api, order, job.origin) : api.status();
+    if (begun.ok()) return PollSnapshot({job, order, *api, clock_.Now()});
+    if (!stopped_) report_(job.rollout, SnapshotError(job.id, {}, begun));
   });
+}
+
+void LiveEffects::PollSnapshot(SnapshotPoll poll) {
+  if (stopped_) return;
+  const Job& job = poll.job;
+  const auto report = [&](rollout::SnapshotSeen seen) {
+    if (!stopped_) report_(job.rollout, std::move(seen));
+  };
+  rollout::SnapshotView under_way;  // an error from here on is not one of the snapshot
+  under_way.state = "IN_PROGRESS";
+  auto view = poll.api->GetSnapshot(poll.order.repository, poll.order.name);
+  if (!view.ok()) return report(SnapshotError(job.id, under_way, view.status()));
+  rollout::SnapshotSeen seen{job.id, *std::move(view), ""};
+  if (seen.snapshot.state != "IN_PROGRESS" && seen.snapshot.state != "STARTED") {
+    const Status judged = opensearch::JudgeFinishedSnapshot(*poll.api, job.plan->documents, &seen);
+    return report(judged.ok() ? seen : rollout::SnapshotSeen{job.id, under_way, Message(judged)});
+  }
+  const std::pair progress(seen.snapshot.shards_done, seen.snapshot.bytes_done);
+  if (std::exchange(poll.progress, progress) != progress) poll.stalled = Millis(0);
+  // Its rollout has given it up by then.
+  if (poll.stalled > job.plan->spec.rules.snapshot_stall + kLongAfter) return;
+  const Time now = clock_.Now();
+  if (std::chrono::abs(now - poll.reported_at) >= kSnapshotReportGap) {
+    report(std::move(seen));
+    poll.reported_at = now;
+  }
+  const Millis interval = rollout::SnapshotInterval(now - poll.began);
+  poll.stalled += interval;
+  calls_.Post([this, poll] { PollSnapshot(poll); }, interval);
 }
 
 void LiveEffects::StartOperation(const Job& job, const rollout::OperationOrder& order) {

@@ -43,12 +43,14 @@ class LiveEffects final : public Effects {
  private:
   struct Job;
   struct Performer;
+  struct SnapshotPoll;
   // Runs `call` on one of `workers` with the cluster's client; a client that cannot be made is
   // `failed`.
   void OnCluster(Executor& workers, const Job& job,
                  std::function<rollout::EventBody(opensearch::ClusterApi&)> call,
                  std::function<rollout::EventBody(const std::string& error)> failed);
   void FollowSnapshot(const Job& job, const rollout::TakeSnapshot& order);
+  void PollSnapshot(SnapshotPoll poll);
   void StartOperation(const Job& job, const rollout::OperationOrder& order);
   void ReadContainer(const Job& job, const rollout::ReadContainer& read);
   // Adds what the member's own address says.
