@@ -13,7 +13,8 @@ constexpr const char* kCausePayload = "drover/cause";
 }  // namespace
 
 bool IsOwnFault(AccessFault fault) {
-  return fault == AccessFault::kCertificate || fault >= AccessFault::kPermission;
+  return fault == AccessFault::kCertificate || fault == AccessFault::kPermission ||
+         fault == AccessFault::kLogin || fault == AccessFault::kLocalFile;
 }
 
 Status WithFault(Status status, AccessFault fault) {
