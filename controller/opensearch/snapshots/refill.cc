@@ -127,6 +127,10 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
     if (!status.ok()) sentences.push_back(what + ": " + Message(status));
     return OkStatus();
   };
+  const auto note_all = [&](const std::string& what, const auto& refusals) {
+    if (refusals.ok()) sentences.insert(sentences.end(), refusals->begin(), refusals->end());
+    return note(what, refusals.status());
+  };
   // A restore of the security index does not replace the users that the new cluster began with.
   DROVER_RETURN_IF_ERROR(note("the security configuration", api.ReloadSecurity()));
   if (!snapshot.empty()) {
@@ -135,12 +139,10 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
     if (ism.ok()) sentences.insert(sentences.end(), ism->begin(), ism->end());
     if (!ism.ok()) sentences.push_back(DescribeUnmanaged(Message(ism.status())));
     // Not earlier: ISM needs its own index to manage the new write indexes.
-    const auto left = api.RemovePlaceholders();
-    DROVER_RETURN_IF_ERROR(note("the search for placeholder indexes failed", left.status()));
-    if (left.ok()) sentences.insert(sentences.end(), left->begin(), left->end());
-    const auto aliases = api.RestoreWriteAliases(repository, snapshot);
-    DROVER_RETURN_IF_ERROR(note("the check of rolled-over aliases failed", aliases.status()));
-    if (aliases.ok()) sentences.insert(sentences.end(), aliases->begin(), aliases->end());
+    DROVER_RETURN_IF_ERROR(
+        note_all("the search for placeholder indexes failed", api.RemovePlaceholders()));
+    DROVER_RETURN_IF_ERROR(note_all("the check of rolled-over aliases failed",
+                                    api.RestoreWriteAliases(repository, snapshot)));
   }
   for (const rollout::RepositorySpec& one : order.repositories) {
     DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",
