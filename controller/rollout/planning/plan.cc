@@ -36,8 +36,7 @@ constexpr char kByHand[] =
     "To recover manually, start every stopped node with the image in its Compose file, restore "
     "cluster.routing.allocation.enable, cluster.routing.rebalance.enable and "
     "cluster.routing.allocation.exclude._id (the default is null), "
-    "restart the snapshot policies, and run drover upgrade --to with the version of the newest "
-    "nodes";
+    "restart the snapshot policies, and upgrade to the version of the newest nodes";
 // In an image reference: the version of the hop.
 
 Status CheckRestart(const PlanRequest& request) {
