@@ -65,7 +65,13 @@ WayBack Rebuild(const Rollout& rollout, const ClusterObservation* cluster) {
     way.because = "the cluster does not answer";
   } else {
     std::set<std::string> ids;
-    for (const size_t i : upgraded) ids.insert(rollout.plan->members[i].node_id);
+    for (const size_t i : upgraded) {
+      const PlannedMember& planned = rollout.plan->members[i];
+      ids.insert(planned.node_id);
+      // A node that was down when the plan was made has no ID in it.
+      if (const NodeView* node = NodeOf(planned, cluster->nodes, rollout.members[i].container))
+        ids.insert(node->id);
+    }
     way.because = RebuildObstacle(*cluster, ids, rollout.plan->from_version);
   }
   if (!way.because.empty()) return way;
