@@ -19,10 +19,11 @@ std::string ImageOfOldVersion(const std::string& image, const Plan& upgrade) {
 }
 
 // A node that is down cannot say where its data is. It is where the others have it, if mounted.
-std::string DataPathLikeOthers(const Match& match, const Plan& upgrade) {
-  const bool has_container = match.service != nullptr && match.service->container;
+std::string DataPathLikeOthers(const ServiceView* service, const Plan& upgrade) {
+  const bool has_container = service != nullptr && service->container;
   for (const PlannedMember& other : upgrade.members) {
-    if (!has_container || MountOf(*match.service->container, other.data_path) != nullptr) {
+    if (other.data_path.empty()) continue;
+    if (!has_container || MountOf(*service->container, other.data_path) != nullptr) {
       return other.data_path;
     }
   }
@@ -37,7 +38,7 @@ void AddNode(const Match& match, const Plan& upgrade, const World& world, Plan* 
   node.to_image_id.clear();
   if (match.node == nullptr) {
     if (!match.expected_name.empty()) node.name = match.expected_name;
-    node.data_path = DataPathLikeOthers(match, upgrade);
+    node.data_path = DataPathLikeOthers(match.service, upgrade);
   }
   MemberState state;
   state.step = MemberStep::kDone;
@@ -91,6 +92,11 @@ Rollout WithCurrentNodes(const Rollout& upgrade, const ClusterSpec& file, const 
     if (ListsService(file.members, member)) {
       plan.members.push_back(member);
       now.members.push_back(states[i]);
+      // It was down when the upgrade was planned, and still is.
+      if (member.data_path.empty() && NodeOf(member, world.cluster.nodes) == nullptr) {
+        plan.members.back().data_path = DataPathLikeOthers(
+            world.Service(member.host, member.project, member.service), *upgrade.plan);
+      }
     } else {
       now.membership.removed_nodes.push_back(member.name);
     }
