@@ -93,7 +93,11 @@ void TakeOver(Engine& e, const ClusterObservation& cluster) {
   for (const std::string& node : cluster.voting_exclusions) e.r().cleanup.Excludes(node);
   e.r().cleanup.RecordPolicies(e.plan().adopted->policies, true);
   for (int i = 0; i < e.members(); ++i) {
-    if (e.planned(i).node_id.empty()) e.member(i).node.FoundDown();
+    const PlannedMember& node = e.planned(i);
+    // An abort or a refusal would start it on the replacement, which has not passed its checks yet.
+    const bool replaces_build =
+        node.from_image != node.to_image && OriginalImage(node, e.plan()) != node.from_image;
+    if (node.node_id.empty() && !replaces_build) e.member(i).node.FoundDown();
   }
 }
 
