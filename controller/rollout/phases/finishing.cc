@@ -26,6 +26,7 @@
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
 
 namespace drover::rollout {
@@ -330,6 +331,10 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
     return e.Enter(Phase::kFailed);
   }
   if (FailsForUnmetGoals(e, unmet)) return;
+  if (LacksSnapshotData(e.r())) {
+    e.r().reason = "every node was skipped, so the snapshot is not restored";
+    return e.Enter(Phase::kFailed);
+  }
   if (!left.empty()) {
     e.r().reason = "every node is done, but these companions were skipped: " + left;
     return e.Enter(Phase::kFailed);
