@@ -60,6 +60,12 @@ std::optional<uint64_t> WrittenSince(const OperationCounts& at_stop,
   const auto is_counted = [](const IndexView& index) { return index.operations.has_value(); };
   if (!cluster.indices.empty() && std::ranges::none_of(cluster.indices, is_counted))
     return std::nullopt;
+  // An index whose primaries have not all started has no count, and must not pass for a deleted
+  // one.
+  const auto has_lost_its_count = [&at_stop](const IndexView& index) {
+    return index.open && !index.operations && FindIndex(at_stop, index) != at_stop.end();
+  };
+  if (std::ranges::any_of(cluster.indices, has_lost_its_count)) return std::nullopt;
   uint64_t written = 0;
   for (const auto& [index, writes] : WritesByIndex(at_stop, cluster)) written += writes;
   return written;

@@ -164,6 +164,10 @@ TEST(LossTest, AnIndexThatWasCreatedAgainCountsInFull) {
   index.uuid = "second";
   index.operations = 480;
   EXPECT_EQ(WrittenSince(at_stop, cluster), uint64_t{481}) << "its writes, and the deletion";
+  index.uuid = "first";
+  index.operations.reset();
+  cluster.indices.emplace_back().operations = 0;
+  EXPECT_EQ(WrittenSince(at_stop, cluster), std::nullopt) << "a primary has not started";
 }
 
 TEST(LossTest, TheOutcomeNamesAnIndexThatWasCreatedAfterThePlan) {
