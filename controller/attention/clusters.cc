@@ -1,3 +1,5 @@
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <vector>
 
@@ -73,6 +75,11 @@ std::string DescribeNodes(const Cluster& cluster, const Sample& sample) {
                           : "; missing: " + NearestInWords({missing.begin(), missing.end()}, ""));
 }
 
+std::string NewestVersionIn(const Sample& sample) {
+  const std::vector<std::string> versions = absl::StrSplit(sample.version, ", ");
+  return std::ranges::max(versions, {}, [](const auto& one) { return rollout::ParseVersion(one); });
+}
+
 void AddFault(const State& state, const Cluster& cluster, const Sample& sample, ItemText text,
               Result* result) {
   pb::Severity severity = pb::SEVERITY_CRITICAL;
@@ -94,6 +101,8 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
   } else {
     text.summary += " runs mixed versions";
     text.reason = sample.version;
+    if (!cluster.spec.service)
+      text.command = "drover upgrade " + cluster.spec.name + " --to " + NewestVersionIn(sample);
     severity = pb::SEVERITY_WARNING;
   }
   if (!cluster.spec.service && sample.fault != pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS)

@@ -39,6 +39,22 @@ bool RestoresOlderVersion(const Rollout& restore, const Rollout& upgrade) {
          ParseVersion(restore.plan->Target()) < ParseVersion(upgrade.plan->Target());
 }
 
+// The history knows nothing of that, and its advice would lead further back.
+Status CheckNoUpgradeByHand(const Plan& rollback, const ClusterObservation& cluster) {
+  const auto version = [](const NodeView& node) { return ParseVersion(node.version); };
+  const auto newest = std::ranges::max_element(cluster.nodes, {}, version);
+  if (newest == cluster.nodes.end() || version(*newest) <= ParseVersion(rollback.Target()))
+    return OkStatus();
+  const bool is_mixed = std::ranges::count(cluster.nodes, newest->version, &NodeView::version) <
+                        std::ssize(cluster.nodes);
+  return FailedPrecondition(
+      newest->name + " runs " + newest->version +
+      ", and Drover did not upgrade it, so it has no backup from before that" +
+      (is_mixed ? ". To upgrade the other nodes: drover upgrade " + rollback.spec.name + " --to " +
+                      newest->version
+                : ""));
+}
+
 }  // namespace
 
 bool HasFailedOnNode(const Rollout& rollout) {
@@ -144,6 +160,8 @@ Status UpgradeHistory::CheckOrder(const std::string& id, const World* world,
   if (const Rollout* rollback = UndoneBy(id)) {
     if (rollback->plan->request.restored)
       return Annotate(CheckUndoable(*rollback), "a restore has already undone upgrade " + id);
+    if (world != nullptr && ChangesAfter(id).empty())
+      DROVER_RETURN_IF_ERROR(CheckNoUpgradeByHand(*rollback->plan, world->cluster));
     const Rollout* earlier =
         ChangesAfter(id).empty() ? LastRestorable(/*only_upgrades=*/true) : nullptr;
     return FailedPrecondition("rollout " + id + " was already rolled back by rollback " +
