@@ -4,7 +4,7 @@ add_library(drover_simulation STATIC
   campaigns/run.cc campaigns/scenario.cc campaigns/site.cc
   hosts/controller.cc hosts/machine.cc hosts/run.cc hosts/scenario.cc offers.cc
   standbys/database.cc standbys/group.cc standbys/machine.cc standbys/machine_lease.cc standbys/setup.cc run_standbys.cc
-  promises.cc run_checks.cc run_owner.cc run_faults.cc scenario.cc sim_agent.cc sim_cluster.cc sim_cluster_view.cc sim_companion.cc sim_controller.cc sim_file.cc sim_former.cc sim_hooks.cc sim_host.cc
+  promises.cc run_checks.cc run_owner.cc run_faults.cc scenario.cc sim_agent.cc sim_backups.cc sim_cluster.cc sim_cluster_view.cc sim_companion.cc sim_controller.cc sim_file.cc sim_former.cc sim_hooks.cc sim_host.cc
   run_clients.cc scenario_text.cc sim_boot.cc sim_clients.cc sim_images.cc sim_network.cc sim_reach.cc
   sim_rest.cc sim_safeguards.cc sim_snapshots.cc sim_volumes.cc sim_world.cc run_undo.cc run_repair.cc simulation.cc world_faults.cc)
 target_link_libraries(drover_simulation PUBLIC drover_convert drover_driver drover_opensearch drover_store drover_rollout drover_base

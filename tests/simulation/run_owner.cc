@@ -47,8 +47,9 @@ void Simulation::CheckAnnouncedLoss() {
   uint64_t announced = 0;
   if (undo.lossy) std::istringstream(undo.loss) >> word >> announced;
   if (announced >= lost) return;
+  const bool can_count = cluster_.HasManager() && cluster_.Health().status != "red";
   if (promises_.Exempt(Exemption::kLossClusterUnavailable,
-                       undo.lossy && announced == 0 && !cluster_.HasManager()))
+                       undo.lossy && announced == 0 && !can_count))
     return;
   promises_.Violated("a rollback would lose " + std::to_string(lost) +
                      " operations, and says: " + undo.loss);

@@ -28,6 +28,7 @@ class Schedule {
   void After(Millis delay, Task task) { At(now_ + delay, std::move(task)); }
 
   bool empty() const { return heap_.empty(); }
+  Time next_time() const { return heap_.front().at; }
   // Moves time to the next task and runs it.
   void RunNext() {
     std::pop_heap(heap_.begin(), heap_.end(), Later);

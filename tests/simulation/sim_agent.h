@@ -35,6 +35,9 @@ class SimAgent {
   // After a connection: what was not acknowledged.
   void SendAgain();
 
+  bool HasEnded(const OperationId& id) const {
+    return journal_.contains(id) && journal_.at(id).state == State::kEnded;
+  }
   int writes() const { return writes_; }
 
  private:

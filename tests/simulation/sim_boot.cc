@@ -5,6 +5,7 @@ namespace drover::simulation {
 
 void SimHost::Join() {
   booted_ = true;
+  cluster_.Discover();
   if (cluster_.Refuses(index_, content_)) return;
   if (!NewContainer()) ++joins_;
   ++all_joins_;
@@ -66,6 +67,7 @@ void SimHost::CrashAfter(Millis delay, uint64_t life, bool out_of_memory) {
     ++restart_count_;
     EndContainer(out_of_memory ? 137 : 1, false);
     oom_killed_ = out_of_memory;
+    if (booted_before_ && !out_of_memory) root_cause_ = "java.lang.OutOfMemoryError";
   });
 }
 
@@ -77,6 +79,8 @@ health::NodeRun SimHost::Run() const {
   if (running_ && restart_count_ == 0) return run;
   run.last_exit_code = exit_code_;
   run.last_oom_killed = oom_killed_;
+  run.started_before = restart_count_ > 0 && booted_before_;
+  run.root_cause = root_cause_;
   return run;
 }
 

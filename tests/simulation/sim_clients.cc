@@ -1,8 +1,7 @@
-// The indexes that clients create, change and delete in the simulated cluster.
+// What clients write, create, change and delete in the simulated cluster.
 #include <algorithm>
 #include <vector>
 
-#include "controller/model/version.h"
 #include "tests/simulation/sim_cluster.h"
 
 namespace drover::simulation {
@@ -12,9 +11,9 @@ void SimCluster::CreateIndex(const std::string& name, int replicas) {
   shard.index = name;
   shard.of_client = shard.is_new = true;
   shard.copies.emplace_back().primary = true;
-  newest_index_ =
-      std::ranges::max(newest_index_, OldestVersionWithout(-1), {},
-                       [](const std::string& one) { return rollout::ParseVersion(one); });
+  shard.uuid = "created-" + std::to_string(next_id_++);
+  shard.created_at = schedule_.now();
+  shard.created_version = OldestVersionWithout(-1);
   SetReplicas(name, replicas);
 }
 
@@ -35,6 +34,22 @@ void SimCluster::SetReplicas(const std::string& name, int replicas) {
 void SimCluster::DeleteIndex(const std::string& name) {
   std::erase_if(shards_, [&name](const Shard& shard) { return shard.index == name; });
   Changed();
+}
+
+std::optional<Document> SimCluster::Write(const std::string& index) {
+  if (!HasManager()) return std::nullopt;
+  if (std::ranges::count(shards_, index, &Shard::index) == 0) CreateIndex(index, 1);
+  const auto count = static_cast<uint64_t>(std::ranges::count(shards_, index, &Shard::index));
+  const Document id = ++last_document_;
+  Shard& shard = std::ranges::find(shards_, index, &Shard::index)[static_cast<int>(id % count)];
+  // A write waits for the primary of a new index.
+  if (Copy& first = shard.copies.front(); shard.is_new && first.recovery != 0)
+    FinishRecovery(shard, first);
+  if (!HasStartedPrimary(shard)) return std::nullopt;
+  shard.documents.push_back(id);
+  ++shard.new_writes;
+  ++operations_;
+  return id;
 }
 
 void SimCluster::PlaceNewPrimary(Shard& shard) {

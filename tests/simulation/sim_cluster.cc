@@ -12,7 +12,8 @@ using rollout::ShardState;
 
 constexpr char kAllocation[] = "cluster.routing.allocation.enable";
 constexpr Millis kElection{800};
-constexpr int kArchives = 3;  // the major version that does not know a setting any more
+constexpr int kFirstDocuments = 10;  // in each shard
+constexpr int kArchives = 3;         // the major version that does not know a setting any more
 
 bool IsOlder(const std::string& a, const std::string& b) {
   return rollout::ParseVersion(a) < rollout::ParseVersion(b);
@@ -27,6 +28,7 @@ SimCluster::SimCluster(Schedule& schedule, Random& random, Size size, const std:
     const std::string number = std::to_string(i + 1);
     nodes_.push_back(
         {"id-" + number, "os-" + number, version, i < size.managers, true, "id-" + number, false});
+    volumes_.push_back({nodes_.back().id});
     // The voting configuration is rounded down to an odd number (Reconfigurator).
     if (i < size.managers && (size.managers > 2 || i == 0)) voters_.push_back(i);
   }
@@ -55,6 +57,9 @@ void SimCluster::AddShard(const std::string& index, int number, const std::vecto
   Shard shard;
   shard.index = index;
   shard.number = number;
+  shard.uuid = "first-" + index;
+  shard.created_at = schedule_.now() - std::chrono::days(1);
+  for (int i = 0; i < kFirstDocuments; ++i) shard.documents.push_back(++last_document_);
   shard.replicas = static_cast<int>(nodes.size()) - 1;
   for (int node : nodes) {
     if (node < 0) {  // there is no node for it
@@ -74,7 +79,10 @@ std::string SimCluster::Allocation() const {
 
 bool SimCluster::HasManager() const {
   size_t live = 0;
-  for (int voter : voters_) live += nodes_[static_cast<size_t>(voter)].joined ? 1 : 0;
+  for (int voter : voters_) {
+    const Node& node = nodes_[static_cast<size_t>(voter)];
+    live += node.joined && node.votes_as == node.id ? 1 : 0;
+  }
   return !no_manager_ && live >= voters_.size() / 2 + 1 && schedule_.now() >= elected_at_;
 }
 
@@ -110,7 +118,7 @@ void SimCluster::Join(int i, const std::string& version) {
   node.joined = true;
   node.joined_at = schedule_.now();
   node.version = version;
-  node.votes_as = node.id;
+  if (node.replaced) CompareVolume(i);
   MoveVote();
   // Plugins of old nodes put it again and again (opensearch.md 1.4, "Archived settings").
   if (rollout::ParseVersion(version)->major >= kArchives) {
@@ -130,14 +138,22 @@ std::string SimCluster::OldestVersionWithout(int i) const {
   return oldest;
 }
 
+std::string SimCluster::NewestIndexVersion() const {
+  std::string newest = newest_index_;
+  for (const Shard& shard : shards_) {
+    if (shard.of_client) newest = std::max(newest, shard.created_version, IsOlder);
+  }
+  return newest;
+}
+
 bool SimCluster::Refuses(int i, const std::string& version) const {
   const auto others = rollout::ParseVersion(OldestVersionWithout(i));
-  return IsOlder(version, newest_index_) ||
+  const auto& saved = VolumeOf(i).state;
+  return (saved != nullptr && saved->uuid != uuid_) || IsOlder(version, NewestIndexVersion()) ||
          (others && others->major > rollout::ParseVersion(version)->major);
 }
 
 void SimCluster::Leave(int i) {
-  if (i == 0) new_operations_ = 0;
   Node& node = nodes_[static_cast<size_t>(i)];
   if (!node.joined) return;
   node.joined = false;
@@ -146,6 +162,7 @@ void SimCluster::Leave(int i) {
     for (Copy& copy : shard.copies) {
       if (copy.node != i) continue;
       const bool was_primary = copy.primary;
+      if (was_primary) shard.new_writes = 0;
       copy = {-1, copy.primary, ShardState::kUnassigned, i, schedule_.now() + allocation_delay,
               0,  copy.search};
       const bool others = std::any_of(shard.copies.begin(), shard.copies.end(), [](const Copy& c) {
@@ -156,6 +173,7 @@ void SimCluster::Leave(int i) {
       if (was_primary && others) copy.primary = false;
     }
   }
+  volumes_[static_cast<size_t>(i)] = {node.id, SaveState()};
   for (auto& [name, snapshot] : snapshots_) {
     if (snapshot.view.state == "IN_PROGRESS") snapshot.disturbed = true;
   }
@@ -171,8 +189,14 @@ void SimCluster::Leave(int i) {
 }
 
 void SimCluster::Reroute() {
+  // A node with a new ID gets its vote from a cluster manager.
+  if (HasManager()) {
+    for (Node& node : nodes_) {
+      if (node.joined) node.votes_as = node.id;
+    }
+  }
   for (Shard& shard : shards_) {
-    if (shard.phantom) continue;
+    if (shard.phantom || shard.failed) continue;
     StartPrimary(shard);
     PlaceReplicas(shard);
   }
@@ -279,7 +303,7 @@ void SimCluster::FinishRecovery(Shard& shard, Copy& copy) {
   }
   copy.state = ShardState::kStarted;
   copy.recovery = 0;
-  shard.is_new = false;
+  shard.is_new = shard.from_snapshot = false;
   if (!copy.search) shard.in_sync.insert(copy.node);
   Reroute();
 }
@@ -291,6 +315,16 @@ void SimCluster::SetBroken(bool broken) {
     shards_.back().phantom = true;
     shards_.back().copies.front() = {};
     shards_.back().copies.front().primary = true;
+  }
+  Changed();
+}
+
+void SimCluster::FailPrimaries(const std::string& index) {
+  for (Shard& shard : shards_) {
+    if (shard.index != index) continue;
+    shard.failed = true;
+    shard.is_new = false;
+    for (Copy& copy : shard.copies) copy = {.primary = copy.primary};
   }
   Changed();
 }

@@ -6,11 +6,13 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "controller/model/cluster_spec.h"
 #include "controller/model/observation.h"
 #include "controller/rollout/action.h"
 #include "tests/simulation/random.h"
@@ -23,15 +25,21 @@ inline constexpr char kNewVersion[] = "2.19.4";
 inline constexpr char kNewMajorVersion[] = "3.8.0";
 inline constexpr char kOtherVersion[] = "2.19.2";  // what a moved tag holds
 
+// The ID of a document. Later ones are greater.
+using Document = uint32_t;
+
 class SimCluster {
+  struct State;
+
  public:
   struct Node {
     std::string id, name, version;
     bool eligible = true;
     bool joined = false;
     std::string votes_as = id;  // in the voting configuration, which knows it by an earlier id
-    bool emptied = false;       // since its first start
+    bool replaced = false;      // its volume, since it was last in the cluster
     Time joined_at{};
+    uint64_t breaker_trips = 0;
   };
 
   struct Size {
@@ -45,10 +53,13 @@ class SimCluster {
   SimCluster(Schedule& schedule, Random& random, Size size, const std::string& version,
              bool unreplicated_index, std::map<std::string, std::string> set_before = {});
 
-  // The process of node `i` is up and finds the others, or is gone.
+  // The process of a node is up. If it is the first, the volumes decide which cluster forms.
+  void Discover();
+  // Node `i` finds the others, or is gone.
   void Join(int i, const std::string& version);
   void Leave(int i);
-  // As JoinTaskExecutor does: an index is newer, or all other nodes have a newer major version.
+  // As JoinTaskExecutor does: an index is newer, all other nodes have a newer major version, or
+  // its data is that of another cluster.
   bool Refuses(int i, const std::string& version) const;
   // A client creates an index whenever a node leaves. It gets the oldest version of the others.
   bool creates_indexes = false;
@@ -57,6 +68,8 @@ class SimCluster {
   void CreateIndex(const std::string& name, int replicas);
   void SetReplicas(const std::string& name, int replicas);
   void DeleteIndex(const std::string& name);
+  // No value if the write is refused. It creates the index, as action.auto_create_index does.
+  std::optional<Document> Write(const std::string& index = "logs");
   // A reindex or a snapshot of theirs, which a stop would interrupt.
   struct Work {
     Time since;
@@ -64,22 +77,28 @@ class SimCluster {
   };
   std::optional<Work> work;
 
-  // What becomes of the volume of node `i`, which is down: it is copied, begins anew, or is again
-  // what was copied. Once all have begun anew, so does the cluster.
-  void Copied(int i);
-  void Empty(int i);
-  void BringBack(int i);
-  // Before the first volume is replaced. A revert gives node `i` its data of that time.
-  void Retain();
-  void Revert(int i);
+  // What a node keeps on disk.
+  struct Volume {
+    std::string node_id;
+    std::shared_ptr<const State> state = nullptr;  // as the node left it; null: it is empty
+    [[nodiscard]] std::set<std::string> Indexes() const;
+  };
+  // These three are for a node that is down.
+  const Volume& VolumeOf(int i) const { return volumes_[static_cast<size_t>(i)]; }
+  void ReplaceVolume(int i, Volume volume);
+  void EmptyVolume(int i) { ReplaceVolume(i, {IdOf(i) + "-" + std::to_string(next_id_++)}); }
   const std::string& IdOf(int i) const { return nodes_[static_cast<size_t>(i)].id; }
-  // A client writes a document, if the cluster serves.
-  void Write();
+  const std::string& uuid() const { return uuid_; }
+
+  // Writes that were ever acknowledged.
   uint64_t operations() const { return operations_; }
   void AddOperations(rollout::ClusterObservation* seen) const;
-  void Register(const std::string& repository) { repositories_.insert(repository); }
+  std::set<std::string> Indexes() const;
+  // By index: those of the shards of which a node has a whole copy.
+  std::map<std::string, std::vector<Document>> Documents() const;
   // The indexes that are not there come back from the snapshot; with the rest, all of them.
-  void RestoreIndices(std::vector<std::string> indices, bool with_settings, bool rest);
+  void RestoreIndices(const std::string& snapshot, const std::vector<std::string>& indices,
+                      bool with_settings, bool rest);
   // Shards of the first cluster that are not there, or of which no copy is whole.
   int Lost() const;
 
@@ -118,7 +137,10 @@ class SimCluster {
   void ClearExclusions();
 
   // `own`: the repository is registered for this snapshot alone where it is not yet.
-  void BeginSnapshot(const std::string& repository, const std::string& name, bool own);
+  void BeginSnapshot(const std::string& repository, const std::string& name, bool own,
+                     std::optional<rollout::SnapshotOrigin> origin = std::nullopt);
+  // Of all repositories, also those that are not registered.
+  std::vector<rollout::SnapshotView> Snapshots() const;
   // Empty state where there is none.
   rollout::SnapshotView Snapshot(const std::string& name) const;
   // `with_repository`: its registration goes as well.
@@ -133,6 +155,9 @@ class SimCluster {
 
   // Faults; each stays until it is taken back.
   void SetBroken(bool broken);
+  // No node can open the primaries of this index, and the cluster has stopped trying.
+  void FailPrimaries(const std::string& index);
+  void TripBreaker(int i) { ++nodes_[static_cast<size_t>(i)].breaker_trips; }
   void SetStuck(bool stuck) { stuck_ = stuck; }
   void SetNoManager(bool lost);
   // Another node is elected although nobody left.
@@ -147,6 +172,8 @@ class SimCluster {
   std::set<std::string> exclusions;             // from voting, by node name
   // While there are some, no change of settings is taken.
   std::set<std::string> archived;
+  std::map<std::string, rollout::RepositorySpec> repositories = {
+      {"backups", {"backups", "fs", {{"location", "/snap"}}}}};
   std::set<std::string> running_policies = {"daily"};
   std::set<std::string> stopped_policies;
 
@@ -170,8 +197,23 @@ class SimCluster {
     bool phantom = false;  // of an index that is red by a fault
     bool from_snapshot = false;
     bool of_client = false;
-    bool is_new = false;  // no copy has started yet
+    bool is_new = false;                           // no copy has started yet
+    bool failed = false;                           // see FailPrimaries
+    std::string uuid, created_version = "2.17.1";  // of its index
+    Time created_at{};
+    std::vector<Document> documents;
+    uint64_t new_writes = 0;  // since its primary started
     std::string Name() const { return index + "/" + std::to_string(number); }
+  };
+  // What the nodes persist.
+  struct State {
+    uint64_t version = 0;
+    std::string uuid, newest_index;
+    std::vector<Shard> shards;
+    std::map<std::string, std::string> settings;
+    std::map<std::string, rollout::RepositorySpec> repositories;
+    std::set<std::string> exclusions;
+    std::vector<std::string> voter_ids;  // Node::votes_as
   };
   struct Waiter {
     rollout::HealthCondition condition;
@@ -181,6 +223,7 @@ class SimCluster {
   struct SnapshotState {
     rollout::SnapshotView view;
     bool disturbed = false;
+    std::shared_ptr<const State> contents;
   };
 
   void AddShard(const std::string& index, int number, const std::vector<int>& nodes);
@@ -193,7 +236,14 @@ class SimCluster {
   void PlaceNewPrimary(Shard& shard);
   bool IsExcluded(int node) const;
   void CancelRecoveries(Shard& shard);
-  void BeginAnew();
+  std::shared_ptr<const State> SaveState();
+  void LoadState(const State& state);
+  // Whether the volume of node `i` has all documents of the shard.
+  bool HasOnDisk(int i, const Shard& shard) const;
+  static bool HasStartedPrimary(const Shard& shard);
+  bool HasWholeCopy(const Shard& shard) const;
+  void CompareVolume(int i);
+  std::string NewestIndexVersion() const;
   void PlaceReplicas(Shard& shard);
   // Whether a node would take another copy while the primary's runs that version.
   bool TakenBy(const Shard& shard, const std::string& primary_version) const;
@@ -219,25 +269,14 @@ class SimCluster {
   bool stuck_ = false;
   bool snapshot_stalled_ = false;
   uint64_t next_id_ = 1;
-  // Of the first index, whose primary is on the first node: all, and since that node's start.
-  uint64_t operations_ = 0, new_operations_ = 0;
+  uint64_t operations_ = 0;
+  Document last_document_ = 0;
   std::vector<Waiter> waiters_;
   std::map<std::string, SnapshotState> snapshots_;
-  std::set<std::string> repositories_ = {"backups"};
-  std::string newest_index_ = "2.17.1";
+  std::string newest_index_ = "2.17.1";  // see `creates_indexes`
   std::string uuid_ = "uuid-1";
-  std::vector<Shard> first_shards_;              // as they were at the start
-  std::map<int, std::set<std::string>> copied_;  // a node → shards of which its copy is whole
-  std::set<int> brought_back_, reverted_;
-  struct Retained {
-    std::vector<Node> nodes;
-    std::vector<Shard> shards;
-    std::map<std::string, std::string> settings;
-    std::set<std::string> repositories;
-    std::string uuid;
-  };
-  std::optional<Retained> retained_;
-  std::map<std::string, std::string> copied_settings_, snapshot_settings_;
+  std::vector<Shard> first_shards_;  // as they were at the start
+  std::vector<Volume> volumes_;
 };
 
 }  // namespace drover::simulation

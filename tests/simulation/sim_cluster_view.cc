@@ -19,6 +19,12 @@ bool SimCluster::Whole() const {
          std::all_of(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.joined; });
 }
 
+bool SimCluster::HasStartedPrimary(const Shard& shard) {
+  return std::ranges::any_of(shard.copies, [](const Copy& copy) {
+    return copy.primary && copy.state == ShardState::kStarted;
+  });
+}
+
 bool SimCluster::TakenBy(const Shard& shard, const std::string& primary_version) const {
   for (int node = 0; node < static_cast<int>(nodes_.size()); ++node) {
     if (MayHold(shard, node, primary_version)) return true;
@@ -86,23 +92,26 @@ std::vector<rollout::NodeView> SimCluster::Nodes() const {
     view.http_publish_address = "192.0.2." + node.name.substr(3) + ":9200";
     view.data_paths = {"/usr/share/opensearch/data"};
     view.disk_used_percent = 40;
+    view.breaker_trips = node.breaker_trips;
     view.uptime = schedule_.now() - node.joined_at;
     views.push_back(std::move(view));
   }
   return views;
 }
 
-void SimCluster::Write() {
-  if (!HasManager() || !nodes_.front().joined) return;
-  ++operations_;
-  ++new_operations_;
-}
-
 void SimCluster::AddOperations(rollout::ClusterObservation* seen) const {
-  for (rollout::IndexView& index : seen->indices) index.operations = 0;
-  if (seen->indices.empty()) return;
-  seen->indices.front().operations = operations_;
-  seen->indices.front().new_operations = new_operations_;
+  for (rollout::IndexView& index : seen->indices) {
+    const auto is_down = [&index](const Shard& shard) {
+      return shard.index == index.name && !HasStartedPrimary(shard);
+    };
+    if (std::ranges::any_of(shards_, is_down)) continue;
+    index.operations = 0;
+    for (const Shard& shard : shards_) {
+      if (shard.index != index.name) continue;
+      *index.operations += shard.documents.size();
+      index.new_operations += shard.new_writes;
+    }
+  }
 }
 
 rollout::ClusterObservation SimCluster::Observe() const {
@@ -112,6 +121,7 @@ rollout::ClusterObservation SimCluster::Observe() const {
   seen.cluster_uuid = uuid_;
   seen.health = Health();
   seen.nodes = Nodes();
+  seen.recovery.shards = seen.health.initializing;
   seen.manager_node_id = nodes_[static_cast<size_t>(manager_)].id;
   seen.low_disk_watermark = "85%";
   seen.persistent_settings = settings;
@@ -138,11 +148,14 @@ rollout::ClusterObservation SimCluster::Observe() const {
       rollout::IndexView index;
       index.name = shard.index;
       index.replicas = shard.replicas;
-      if (shard.index != "users") index.docs = 1000;  // of that one nobody says
-      index.created_version = newest_index_;
+      index.uuid = shard.uuid;
+      index.created_at = shard.created_at;
+      index.created_version = shard.of_client ? shard.created_version : newest_index_;
       seen.indices.push_back(std::move(index));
     }
-    ++seen.indices.back().shards;
+    rollout::IndexView& index = seen.indices.back();
+    ++index.shards;
+    if (HasStartedPrimary(shard)) index.docs = index.docs.value_or(0) + shard.documents.size();
     for (const Copy& copy : shard.copies) {
       rollout::ShardView view;
       view.index = shard.index;
@@ -150,9 +163,17 @@ rollout::ClusterObservation SimCluster::Observe() const {
       view.primary = copy.primary;
       view.search_only = copy.search;
       view.state = copy.state;
-      if (shard.is_new) {
-        view.unassigned_reason = "INDEX_CREATED";
+      if (shard.is_new || (!copy.primary && copy.state != ShardState::kStarted)) {
+        view.unassigned_reason = shard.is_new          ? "INDEX_CREATED"
+                                 : copy.last_node >= 0 ? "NODE_LEFT"
+                                                       : "REPLICA_ADDED";
         view.allocation_status = "no_attempt";
+      }
+      if (shard.failed && copy.primary) {
+        view.unassigned_reason = "ALLOCATION_FAILED";
+        view.allocation_status = "deciders_no";
+        view.retries_exhausted = true;
+        view.explanation = "failed to create index";
       }
       const bool missing = copy.state == ShardState::kUnassigned && !copy.primary;
       if (explains && missing) Explain(shard, &view);

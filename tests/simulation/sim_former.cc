@@ -34,6 +34,7 @@ bool SimHost::StartFormer(const std::string& id) {
     content_ = former_->content;
     created_at_ = former_->created_at;
     started_at_ = former_->started_at;
+    container_revision_ = former_->revision;
     former_.reset();
   } else if ((!id.empty() && id != ContainerId()) ||
              (started_at_ == Time{} && container_ != returned_container_)) {
@@ -71,17 +72,19 @@ OperationEnd SimHost::MakeAnew(const OperationId& id, const rollout::UpService& 
   promises_.OnUp(id, built_ && file_image_ == delivered_
                          ? rollout::WithTag(file_image_, image->second)
                          : file_image_);
-  const bool same = image_ == file_image_ && content_ == image->second;
+  const bool same =
+      image_ == file_image_ && content_ == image->second && container_revision_ == file_revision;
   if (same && running_ && !up.recreate) return Up();
   if (running_) StopByVerb(id);
   if (!former_ && started_at_ != Time{})
-    former_ = Former{container_, image_, content_, created_at_, started_at_};
+    former_ = Former{container_, image_, content_, created_at_, started_at_, container_revision_};
   if (!same || up.recreate) {
     container_ = ++containers_;
     created_at_ = schedule_.now();
   }
   image_ = file_image_;
   content_ = image->second;
+  container_revision_ = file_revision;
   const bool fails = next_start_ == FaultKind::kStartFails;
   if (fails && (up.recreate || NewContainer())) {
     started_at_ = Time{};
@@ -97,10 +100,15 @@ OperationEnd SimHost::MakeAnew(const OperationId& id, const rollout::UpService& 
   return Up();
 }
 
-void SimHost::UpByHand(const std::string& version) {
+void SimHost::EditByHand(const std::string& tag) {
+  file_image_ = rollout::WithTag(file_image_, tag);
+}
+
+void SimHost::UpByHand(const std::string& tag) {
   if (!up_ || !engine_up_) return;
   retired_ = false;
-  file_image_ = rollout::WithTag(file_image_, version);
+  const std::string version = tag.substr(0, tag.find('-'));
+  EditByHand(tag);
   images_[file_image_] = version;
   // The owner has removed the cause.
   if (version != kOldVersion) next_start_.reset();
@@ -110,6 +118,7 @@ void SimHost::UpByHand(const std::string& version) {
     created_at_ = schedule_.now();
     image_ = file_image_;
     content_ = version;
+    container_revision_ = file_revision;
     former_.reset();
   }
   if (running_) return;

@@ -76,20 +76,13 @@ void SimHost::DamageData() {
   damaged_ = true;
 }
 
-std::vector<std::string> SimHost::Leftovers() const {
-  std::vector<std::string> names;
-  for (const auto* kept : {&copies_, &retained_}) {
-    for (const auto& [name, version] : *kept) names.push_back(name);
-  }
-  return names;
-}
-
 bool SimHost::NewContainer() const {
   return made_again_ || image_ != base_image_ || (built_ && content_ != base_content_);
 }
 
 std::string SimHost::ContentOf(const std::string& image) const {
-  return moved_tag_ ? kOtherVersion : rollout::ParseImage(image).tag;
+  const std::string tag = rollout::ParseImage(image).tag;
+  return moved_tag_ ? kOtherVersion : tag.substr(0, tag.find('-'));
 }
 
 void SimHost::StartContainer() {
@@ -100,14 +93,17 @@ void SimHost::StartContainer() {
   started_at_ = schedule_.now();
   const uint64_t life = ++life_;
   const bool too_old = rollout::ParseVersion(content_) < rollout::ParseVersion(opened_by_);
-  const bool rejects = next_start_ == FaultKind::kNodeRejectsOptions && NewContainer();
+  const FaultyBuild build = FaultOf(image_);
+  const std::optional<FaultKind> fault = next_start_ && NewContainer() ? next_start_ : build.start;
   // Nothing on the host shows that the new version has run, and the owner has tried the same.
-  if (rejects || damaged_ || (too_old && owner_downgraded_))
+  if (fault == FaultKind::kNodeRejectsOptions || damaged_ || (too_old && owner_downgraded_))
     return BootBroken(FaultKind::kNodeEndsAtBoot, life);
   promises_.OnVolumeOpened(node_, opened_by_, content_, opened_by_.empty() || !copies_.empty());
-  if (rollout::ParseVersion(opened_by_) < rollout::ParseVersion(content_)) opened_by_ = content_;
-  if (next_start_ && NewContainer()) return BootBroken(*next_start_, life);
+  if (too_old) return BootBroken(FaultKind::kNodeEndsAtBoot, life);
+  opened_by_ = content_;
+  if (fault) return BootBroken(*fault, life);
   Boot(life);
+  if (build.crashes_after > Millis(0)) CrashAfter(build.crashes_after, life);
 }
 
 void SimHost::EndContainer(int exit_code, bool by_verb) {
@@ -116,6 +112,8 @@ void SimHost::EndContainer(int exit_code, bool by_verb) {
   hung_ = false;
   exit_code_ = exit_code;
   finished_at_ = schedule_.now();
+  booted_before_ = booted_;
+  root_cause_.clear();
   booted_ = fatal_error_ = unreachable_ = data_disk_full_ = oom_killed_ = false;
   if (!by_verb) on_fault();
   stopped_by_verb_ = by_verb;
@@ -144,18 +142,7 @@ struct SimHost::Verbs {
   OperationEnd operator()(const rollout::PullImage& pull) {
     if (pull.local) return h.UseLocal(pull);
     if (h.built_) h.promises_.Violated(id.str() + " pulls the name of a built image");
-    if (!h.images_.contains(pull.image)) {
-      if (!h.image_exists_) return Failed(OperationErrorCode::kImageNotFound, "manifest unknown");
-      if (!h.registry_up_) {
-        return Failed(OperationErrorCode::kRegistryUnreachable, "connection refused");
-      }
-      if (h.disk_full_) return Failed(OperationErrorCode::kDiskFull, "no space left on device");
-      h.images_[pull.image] = h.ContentOf(pull.image);
-    }
-    OperationEnd end;
-    end.digest = "sha256:" + pull.image;
-    end.image_id = h.IdOf(pull.image, h.images_[pull.image]);
-    return end;
+    return h.Pull(pull.image);
   }
   OperationEnd operator()(const rollout::SetImage& set) { return h.Edit(id, set); }
   OperationEnd operator()(const rollout::RestoreFile& restore) { return h.PutBack(restore); }
@@ -186,54 +173,11 @@ struct SimHost::Verbs {
     return end;
   }
   OperationEnd operator()(const rollout::CopyVolume& copy) {
-    if (copy.purpose != rollout::CopyPurpose::kBackup) return h.Save(copy);
-    if (h.running_) h.safeguard_failed_at_ = h.schedule_.now();
-    if (h.running_) return Failed(OperationErrorCode::kComposeFailed, "the container is running");
-    if (h.disk_full_) return Failed(OperationErrorCode::kDiskFull, "no room for a copy");
-    if (h.copies_.try_emplace(copy.name, h.opened_by_).second) {
-      h.cluster_.Copied(h.index_);
-      h.copied_operations_[copy.name] = h.cluster_.operations();
-      h.saved_[copy.name] = {h.image_, h.content_, h.joins_, h.opened_by_};
-      h.promises_.OnCopied(h.node_);
-    }
-    OperationEnd end;
-    end.copy = "/copies/" + copy.name;
-    return end;
+    return copy.purpose == rollout::CopyPurpose::kBackup ? h.Copy(copy) : h.Save(copy);
   }
-  OperationEnd operator()(const rollout::RestoreVolume& restore) {
-    if (h.running_) return Failed(OperationErrorCode::kComposeFailed, "the container is running");
-    const bool reverts = h.retained_.contains(restore.name);
-    if (!reverts && !h.copies_.contains(restore.name))
-      return Failed(OperationErrorCode::kComposeFailed, "no such copy");
-    if (h.disk_full_) {
-      OperationEnd end = Failed(OperationErrorCode::kDiskFull, "no room for the volume");
-      end.nothing_moved = !h.set_aside_.contains(restore.aside);
-      return end;
-    }
-    if (h.set_aside_.insert(restore.aside).second) {
-      h.retained_[restore.aside] =
-          std::exchange(h.opened_by_, (reverts ? h.retained_ : h.copies_).at(restore.name));
-      h.cluster_.Retain();
-      reverts ? h.cluster_.Revert(h.index_) : h.cluster_.BringBack(h.index_);
-    }
-    OperationEnd end;
-    end.copy = "/copies/" + restore.name;
-    end.aside = "/kept/" + restore.aside;
-    return end;
-  }
-  OperationEnd operator()(const rollout::SetAsideVolume& aside) {
-    if (h.running_) return Failed(OperationErrorCode::kComposeFailed, "the container is running");
-    if (h.set_aside_.insert(aside.name).second) {
-      h.retained_[aside.name] = std::exchange(h.opened_by_, "");
-      h.damaged_ = false;
-      h.cluster_.Retain();
-      h.cluster_.Empty(h.index_);
-    }
-    OperationEnd end;
-    end.aside = "/kept/" + aside.name;
-    return end;
-  }
-  OperationEnd operator()(const rollout::TrialStart&) { return h.Try(); }
+  OperationEnd operator()(const rollout::RestoreVolume& restore) { return h.Restore(restore); }
+  OperationEnd operator()(const rollout::SetAsideVolume& aside) { return h.Empty(aside); }
+  OperationEnd operator()(const rollout::TrialStart& trial) { return h.Try(trial.image); }
   OperationEnd operator()(const rollout::CompareVolume& compare) {
     // The return is decided now. That the others lose their quorum later does not reopen it.
     if (h.IsReturnImpossible()) h.safeguard_failed_at_ = h.schedule_.now();
@@ -252,6 +196,21 @@ struct SimHost::Verbs {
     return Failed(OperationErrorCode::kUnsupportedVerb, "the simulated policy forbids it");
   }
 };
+
+OperationEnd SimHost::Pull(const std::string& image) {
+  if (!images_.contains(image)) {
+    if (!image_exists_) return Failed(OperationErrorCode::kImageNotFound, "manifest unknown");
+    if (!registry_up_)
+      return Failed(OperationErrorCode::kRegistryUnreachable, "connection refused");
+    if (disk_full_) return Failed(OperationErrorCode::kDiskFull, "no space left on device");
+    images_[image] = ContentOf(image);
+    pulled_[image] = schedule_.now();
+  }
+  OperationEnd end;
+  end.digest = "sha256:" + image;
+  end.image_id = IdOf(image, images_[image]);
+  return end;
+}
 
 OperationEnd SimHost::Act(const OperationId& id, const rollout::Verb& verb) {
   if (const rollout::RunHook* hook = HookOf(verb))
@@ -384,14 +343,20 @@ void SimHost::Mend(FaultKind kind) {
 
 void SimHost::Reboot(Millis away) {
   if (!up_) return;
+  PowerOff();
+  schedule_.After(away, [this] { PowerOn(); });
+}
+
+void SimHost::PowerOff() {
   up_ = false;
   restart_count_ = 0;
   if (companion_) companion_->Lose();
   if (running_) EndContainer(137, false);
-  schedule_.After(away, [this] {
-    up_ = true;
-    if (engine_up_ && !running_ && !stopped_by_verb_ && restarts_) StartContainer();
-  });
+}
+
+void SimHost::PowerOn() {
+  up_ = true;
+  if (engine_up_ && !running_ && !stopped_by_verb_ && restarts_) StartContainer();
 }
 
 // The operator's hand: whatever was wrong is mended; where a container had ended by itself, half of

@@ -32,6 +32,13 @@ struct SimFile {
   std::vector<const SimHost*> members;
 };
 
+// How the nodes of one image fail, each time they start.
+struct FaultyBuild {
+  std::optional<FaultKind> start = std::nullopt;
+  rollout::TrialOutcome trial = rollout::TrialOutcome::kStarted;
+  Millis crashes_after = {};  // of a node that starts well; 0: never
+};
+
 // Members that share a file are services of one project on one host; what goes wrong on it goes
 // wrong for one of them.
 class SimHost {
@@ -68,8 +75,40 @@ class SimHost {
   void BeginRepair();
   // The node exits, and does not start on that data again.
   void DamageData();
+
+  // A volume, or a copy of one.
+  struct Data {
+    std::string opened_by = {};
+    bool damaged = false;
+    SimCluster::Volume volume = {};
+    Time at = {};            // when it was copied or set aside
+    std::string image = {};  // of the container at that time
+  };
+  // By name. The temporary backup for a return is not among them.
+  const std::map<std::string, Data>& backups() const { return copies_; }
+  const std::map<std::string, Data>& retained() const { return retained_; }
+  // Its name and data; no value if there is none.
+  std::optional<std::pair<std::string, Data>> ReturnBackup() const;
   // The names of its backups and retained data.
   std::vector<std::string> Leftovers() const;
+  void RemoveLeftover(const std::string& name);
+
+  // Reference → when Drover pulled it.
+  const std::map<std::string, Time>& pulled() const { return pulled_; }
+  // Null if the host lacks it.
+  const std::string* VersionIn(const std::string& image) const;
+  rollout::OperationEnd Pull(const std::string& image);
+  void RemoveImage(const std::string& image);
+  // Empty: the one in its file.
+  rollout::OperationEnd Try(const std::string& image);
+  std::string IdOf(const std::string& image, const std::string& content) const;
+  rollout::NodeFacts Facts() const;
+
+  // By tag. A tag is a version, or a version, a hyphen and the name of a build.
+  std::map<std::string, FaultyBuild> faulty_builds;
+  // Counts the owner's edits of the Compose file that are not about the image.
+  int file_revision = 0;
+  int container_revision() const { return container_revision_; }
 
   // The tool that owns the files makes them name this image; the companion's get that version.
   void Deliver(const std::string& image, const std::string& version);
@@ -95,12 +134,16 @@ class SimHost {
   void Break(FaultKind kind);
   void Mend(FaultKind kind);
   void Reboot(Millis away);
+  void PowerOff();
+  void PowerOn();
   void KillNode();
   void Heal();
   // The operator's hand, where the cluster lacks what is down.
   void StartByHand();
-  // The owner's `docker compose up -d` with that version in the file, and `docker compose stop`.
-  void UpByHand(const std::string& version);
+  // The owner sets that tag in the file; then also runs `docker compose up -d`.
+  void EditByHand(const std::string& tag);
+  void UpByHand(const std::string& tag);
+  // `docker compose stop`
   void StopByHand();
   // Its node is no part of the cluster until UpByHand.
   void Retire() {
@@ -132,16 +175,24 @@ class SimHost {
     int container = 0;
     std::string image, content;
     Time created_at{}, started_at{};
+    int revision = 0;
   };
   // What a volume backup holds beside the data.
   struct Saved {
     std::string image, content;
     int joins = 0;
-    std::string opened_by = {};
-    int all_joins = 0;
-    Time at{};
+    Data data = {};
+    int all_joins = 0, revision = 0;
     bool temporary = false;
   };
+  // sim_backups.cc
+  Data CurrentData() const;
+  Saved CurrentSaved(bool temporary) const;
+  void SetAside(const std::string& name);
+  void UseData(const Data& data);
+  rollout::OperationEnd Copy(const rollout::CopyVolume& copy);
+  rollout::OperationEnd Restore(const rollout::RestoreVolume& restore);
+  rollout::OperationEnd Empty(const rollout::SetAsideVolume& aside);
   // sim_safeguards.cc
   bool WasUsedSince(const std::string& backup, rollout::NodeUse use) const;
   void CheckRestoreOfOneNode(const Saved& saved);
@@ -149,7 +200,6 @@ class SimHost {
   void Release(const std::string& backup);
   void CreateSaved(const Saved& saved);
   static bool IsSafeguard(const rollout::Verb& verb);
-  rollout::OperationEnd Try();
   rollout::OperationEnd Compare(const rollout::CompareVolume& compare) const;
   rollout::OperationEnd Return(const rollout::RestoreContainer& restore);
   std::string ContainerId() const { return "c" + std::to_string(container_); }
@@ -174,7 +224,7 @@ class SimHost {
   // Services that would get an image which they do not run by this edit, and do not go along.
   std::vector<std::string> InTheWay(const std::string& image,
                                     const std::vector<std::string>& along) const;
-  std::string IdOf(const std::string& image, const std::string& content) const;
+  FaultyBuild FaultOf(const std::string& image) const;
   bool BreaksFileRule(const rollout::Kept& kept) const {
     return kept.in_file && kept.image != file_image_;
   }
@@ -200,11 +250,12 @@ class SimHost {
   std::string& file_image_;
   std::map<OperationId, std::string> kept_;    // what a SetImage replaced
   std::map<std::string, std::string> images_;  // reference → version inside
+  std::map<std::string, Time> pulled_;
 
   std::string delivered_;  // empty: Drover owns the files
   bool built_ = false;
 
-  int container_ = 1, containers_ = 1;
+  int container_ = 1, containers_ = 1, container_revision_ = 0;
   int returned_container_ = 0;  // it can be started although it never ran
   std::optional<Former> former_;
   std::string image_, content_;
@@ -214,15 +265,16 @@ class SimHost {
   int exit_code_ = 0, restart_count_ = 0;
   // Of the present run, and of the last exit.
   bool booted_ = true, fatal_error_ = false, unreachable_ = false, data_disk_full_ = false;
-  bool oom_killed_ = false;
+  bool oom_killed_ = false, booted_before_ = false;
+  std::string root_cause_;
   Time finished_at_{};
   bool made_again_ = false;
   uint64_t life_ = 1;
   HostChanges changes_;
   std::string base_image_;  // of before the rollout
   std::string base_content_ = kOldVersion;
-  bool told_how_to_begin_ = false;             // how a new cluster forms, by its Compose file
-  std::map<std::string, std::string> copies_;  // cold copies of the volume → opened_by_ then
+  bool told_how_to_begin_ = false;  // how a new cluster forms, by its Compose file
+  std::map<std::string, Data> copies_, retained_;
   std::map<std::string, uint64_t> copied_operations_;
   std::map<std::string, Saved> saved_;
   int joins_ = 0;  // of the old version
@@ -230,7 +282,6 @@ class SimHost {
   Time voted_at_{}, safeguard_failed_at_{};
   std::string return_backup_;  // the newest temporary one; `saved_` remembers it after its release
   bool has_return_backup_ = false;
-  std::map<std::string, std::string> retained_;  // → opened_by_ then
   bool retired_ = false, damaged_ = false, reports_facts_ = false;
   bool owner_downgraded_ = false;    // the owner has started a version that is too old for the data
   std::set<std::string> set_aside_;  // what the volume held before

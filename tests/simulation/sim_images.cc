@@ -1,4 +1,6 @@
 // A host's images and container as its agent reports them, and files that another tool delivers.
+#include <algorithm>
+
 #include "common/base/retained_image.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -7,7 +9,25 @@
 namespace drover::simulation {
 
 std::string SimHost::IdOf(const std::string& image, const std::string& content) const {
-  return "sha256:" + content + rollout::ParseImage(image).digest;
+  const rollout::ImageReference parsed = rollout::ParseImage(image);
+  const size_t build = std::min(parsed.tag.find('-'), parsed.tag.size());
+  return "sha256:" + content + parsed.tag.substr(build) + parsed.digest;
+}
+
+FaultyBuild SimHost::FaultOf(const std::string& image) const {
+  if (faulty_builds.empty()) return {};
+  const auto found = faulty_builds.find(rollout::ParseImage(image).tag);
+  return found == faulty_builds.end() ? FaultyBuild() : found->second;
+}
+
+const std::string* SimHost::VersionIn(const std::string& image) const {
+  const auto found = images_.find(image);
+  return found == images_.end() ? nullptr : &found->second;
+}
+
+void SimHost::RemoveImage(const std::string& image) {
+  images_.erase(image);
+  pulled_.erase(image);
 }
 
 void SimHost::Deliver(const std::string& image, const std::string& version) {
@@ -76,6 +96,16 @@ rollout::ContainerView SimHost::Container() const {
   return view;
 }
 
+rollout::NodeFacts SimHost::Facts() const {
+  rollout::NodeFacts facts;
+  facts.data_path = facts.directory = Container().mounts.front().destination;
+  facts.has_data = !opened_by_.empty();
+  if (!damaged_) facts.version = opened_by_;
+  if (!facts.version.empty()) facts.node_id = cluster_.IdOf(index_);
+  if (running_) facts.listens = booted_;
+  return facts;
+}
+
 rollout::ProjectView SimHost::Project() const {
   rollout::ServiceView service;
   service.comparison.emplace();
@@ -87,19 +117,12 @@ rollout::ProjectView SimHost::Project() const {
   if (told_how_to_begin_) {
     service.environment["cluster.initial_cluster_manager_nodes"] = "os-1,os-2,os-3";
   }
-  if (reports_facts_) {
-    rollout::NodeFacts facts;
-    facts.data_path = facts.directory = service.container->mounts.front().destination;
-    facts.has_data = !opened_by_.empty();
-    if (!damaged_) facts.version = opened_by_;
-    if (!facts.version.empty()) facts.node_id = cluster_.IdOf(index_);
-    if (running_) facts.listens = booted_;
-    service.node = std::make_shared<const rollout::NodeFacts>(std::move(facts));
-  }
+  if (reports_facts_) service.node = std::make_shared<const rollout::NodeFacts>(Facts());
   rollout::ProjectView project;
   project.name = project_;
   project.working_dir = "/srv/search";
   project.file_sha256 = {{"/srv/search/docker-compose.yml", "hash of " + file_image_}};
+  if (file_revision > 0) project.file_sha256.begin()->second += "/" + std::to_string(file_revision);
   project.services = {std::move(service)};
   AddImages(&project);
   if (ComposeFails()) project.error = "Compose fails";

@@ -228,16 +228,18 @@ struct SimReach::Performer {
     Change([](SimCluster&) {});
   }
   void operator()(const rollout::RegisterRepository& order) {
-    Change([order](SimCluster& cluster) { cluster.Register(order.name); });
+    Change([order](SimCluster& cluster) {
+      cluster.repositories[order.name] = {order.name, order.type, order.settings};
+    });
   }
   void operator()(const rollout::RestoreMetadata& order) {
     Change([order](SimCluster& cluster) {
-      for (const auto& one : order.repositories) cluster.Register(one.repository);
+      for (const auto& one : order.repositories) cluster.repositories[one.repository] = one;
     });
   }
   void operator()(const rollout::RestoreSnapshot& order) {
     Change([order](SimCluster& cluster) {
-      cluster.RestoreIndices(order.indices, order.global_state, order.rest);
+      cluster.RestoreIndices(order.snapshot, order.indices, order.global_state, order.rest);
     });
   }
   void operator()(const rollout::RetryFailedShards& retry) {

@@ -23,11 +23,15 @@ bool SimHost::IsSafeguard(const rollout::Verb& verb) {
 }
 
 // Most faults of a start show only later.
-rollout::OperationEnd SimHost::Try() {
+rollout::OperationEnd SimHost::Try(const std::string& image) {
   rollout::OperationEnd end;
   const bool fails = next_start_ == FaultKind::kNodeRejectsOptions && random_.Chance(30);
-  end.trial.outcome = fails ? rollout::TrialOutcome::kExited : rollout::TrialOutcome::kStarted;
-  if (fails) end.current_trial.outcome = rollout::TrialOutcome::kStarted;
+  end.trial.outcome =
+      fails ? rollout::TrialOutcome::kExited : FaultOf(image.empty() ? file_image_ : image).trial;
+  if (end.trial.outcome == rollout::TrialOutcome::kStarted) return end;
+  end.trial.exit_code = 1;
+  const bool is_slow = end.trial.outcome == rollout::TrialOutcome::kTimedOut;
+  end.current_trial.outcome = is_slow ? end.trial.outcome : FaultOf(image_).trial;
   return end;
 }
 
@@ -37,7 +41,7 @@ rollout::OperationEnd SimHost::Save(const rollout::CopyVolume& copy) {
     return Refusal(running_ ? "the container is running" : "no room for a backup");
   }
   if (has_return_backup_ && return_backup_ == copy.name) return {};
-  saved_[copy.name] = {image_, content_, joins_, opened_by_, all_joins_, schedule_.now(), true};
+  saved_[copy.name] = CurrentSaved(/*temporary=*/true);
   copied_operations_[copy.name] = cluster_.operations();
   return_backup_ = copy.name;
   has_return_backup_ = true;
@@ -53,7 +57,8 @@ bool SimHost::WasUsedSince(const std::string& backup, rollout::NodeUse use) cons
   const Saved& saved = saved_.at(backup);
   if (use == rollout::NodeUse::kWrite)
     return saved.joins != joins_ || OperationsIn(backup) != cluster_.operations();
-  return saved.all_joins != all_joins_ || (use == rollout::NodeUse::kVote && voted_at_ > saved.at);
+  return saved.all_joins != all_joins_ ||
+         (use == rollout::NodeUse::kVote && voted_at_ > saved.data.at);
 }
 
 bool SimHost::IsReturnUnsafe() const {
@@ -61,12 +66,12 @@ bool SimHost::IsReturnUnsafe() const {
   const Saved& saved = saved_.at(return_backup_);
   if (content_ == saved.content) return false;
   return saved.all_joins != all_joins_ ||
-         (voted_at_ > saved.at &&
+         (voted_at_ > saved.data.at &&
           promises_.cluster_outages().Lasted({}, voted_at_, schedule_.now()));
 }
 
 bool SimHost::IsReturnImpossible() const {
-  const Time saved_at = return_backup_.empty() ? Time{} : saved_.at(return_backup_).at;
+  const Time saved_at = return_backup_.empty() ? Time{} : saved_.at(return_backup_).data.at;
   return safeguard_failed_at_ > saved_at || cluster_.Refuses(index_, base_content_);
 }
 
@@ -74,7 +79,7 @@ void SimHost::CheckRestoreOfOneNode(const Saved& saved) {
   if (cluster_.NodeCount() == 1) return;
   if (saved.all_joins != all_joins_)
     promises_.Violated("return: the backup of " + node_ + " is restored after it has joined");
-  if (voted_at_ > saved.at && promises_.manager_seen_at() < saved.at)
+  if (voted_at_ > saved.data.at && promises_.manager_seen_at() < saved.data.at)
     promises_.Violated("return: " + node_ + " forgets a vote, and no cluster manager was elected");
 }
 
@@ -89,6 +94,7 @@ void SimHost::CreateSaved(const Saved& saved) {
   returned_container_ = container_ = ++containers_;
   image_ = saved.image;
   content_ = saved.content;
+  container_revision_ = saved.revision;
   created_at_ = schedule_.now();
   started_at_ = Time{};
   former_.reset();
@@ -119,8 +125,9 @@ rollout::OperationEnd SimHost::Return(const rollout::RestoreContainer& restore) 
     }
     if (!restore.keep_data) {
       if (WasUsedSince(backup, restore.unless)) return Refusal("the node has been used");
-      saved.temporary ? CheckRestoreOfOneNode(saved) : cluster_.BringBack(index_);
-      opened_by_ = saved.opened_by;
+      if (saved.temporary) CheckRestoreOfOneNode(saved);
+      SetAside(restore.volume.aside);
+      UseData(saved.data);
     }
     set_aside_.insert(restore.volume.aside);
     CreateSaved(saved);

@@ -11,14 +11,16 @@ constexpr Millis kSnapshotTick{400};
 
 }  // namespace
 
-void SimCluster::BeginSnapshot(const std::string& repository, const std::string& name, bool own) {
-  if (own) repositories_.insert(repository);
-  if (snapshots_.contains(name) || !repositories_.contains(repository)) return;
+void SimCluster::BeginSnapshot(const std::string& repository, const std::string& name, bool own,
+                               std::optional<rollout::SnapshotOrigin> origin) {
+  if (own) repositories[repository] = {repository, "fs", {}};
+  if (snapshots_.contains(name) || !repositories.contains(repository)) return;
   rollout::SnapshotView view;
   view.repository = repository;
   view.name = name;
   view.state = "IN_PROGRESS";
-  view.version = nodes_.front().version;
+  view.version = nodes_[static_cast<size_t>(manager_)].version;
+  view.origin = std::move(origin);
   for (const Shard& shard : shards_) {
     ++view.shards_total;
     if (view.indices.empty() || view.indices.back() != shard.index) {
@@ -26,8 +28,7 @@ void SimCluster::BeginSnapshot(const std::string& repository, const std::string&
     }
   }
   view.started_at = schedule_.now();
-  snapshot_settings_ = settings;
-  snapshots_[name] = {view, DeadShards() > 0};
+  snapshots_[name] = {view, DeadShards() > 0, SaveState()};
   schedule_.After(kSnapshotTick, [this, name] { AdvanceSnapshot(name); });
 }
 
@@ -51,16 +52,55 @@ rollout::SnapshotView SimCluster::Snapshot(const std::string& name) const {
   return it == snapshots_.end() ? rollout::SnapshotView{} : it->second.view;
 }
 
+std::vector<rollout::SnapshotView> SimCluster::Snapshots() const {
+  std::vector<rollout::SnapshotView> all;
+  all.reserve(snapshots_.size());
+  for (const auto& [name, snapshot] : snapshots_) all.push_back(snapshot.view);
+  return all;
+}
+
+void SimCluster::RestoreIndices(const std::string& snapshot,
+                                const std::vector<std::string>& indices, bool with_settings,
+                                bool rest) {
+  const State& contents = *snapshots_.at(snapshot).contents;
+  if (with_settings) settings = contents.settings;
+  std::set<std::string> present;
+  for (const Shard& shard : shards_) present.insert(shard.index);
+  const std::string uuid = "restored-" + std::to_string(next_id_++);
+  for (Shard shard : contents.shards) {
+    const bool is_wanted = rest || std::ranges::count(indices, shard.index) > 0;
+    if (!is_wanted || present.contains(shard.index)) continue;
+    std::ranges::stable_partition(shard.copies, &Copy::primary);
+    for (Copy& copy : shard.copies) copy = {.primary = copy.primary, .search = copy.search};
+    shard.in_sync.clear();
+    shard.uuid = uuid + shard.index;
+    shard.new_writes = 0;
+    shard.from_snapshot = true;
+    shards_.push_back(std::move(shard));
+  }
+  Reroute();
+}
+
+void SimCluster::RecoverFromSnapshot(Shard& shard) {
+  for (size_t i = 0; i < nodes_.size(); ++i) {
+    const size_t node = (i + static_cast<size_t>(shard.number)) % nodes_.size();
+    if (!nodes_[node].joined) continue;
+    if (!shard.only.empty() && !shard.only.contains(static_cast<int>(node))) continue;
+    shard.copies.front().primary = true;
+    return Recover(shard.copies.front(), static_cast<int>(node));
+  }
+}
+
 void SimCluster::DeleteSnapshot(const std::string& repository, const std::string& name,
                                 bool with_repository) {
   snapshots_.erase(name);
-  if (with_repository) repositories_.erase(repository);
+  if (with_repository) repositories.erase(repository);
 }
 
 bool SimCluster::HasBackup() const {
   return std::any_of(snapshots_.begin(), snapshots_.end(), [this](const auto& entry) {
     return entry.second.view.state == "SUCCESS" &&
-           repositories_.contains(entry.second.view.repository);
+           repositories.contains(entry.second.view.repository);
   });
 }
 
@@ -82,8 +122,8 @@ bool SimCluster::HasRuins() const {
     });
   };
   return unfinished ||
-         std::any_of(repositories_.begin(), repositories_.end(), [&](const auto& repository) {
-           return repository != "backups" && !has_snapshot(repository);
+         std::any_of(repositories.begin(), repositories.end(), [&](const auto& entry) {
+           return entry.first != "backups" && !has_snapshot(entry.first);
          });
 }
 

@@ -1,120 +1,123 @@
-// What volumes that are copied, emptied and put back mean for the simulated cluster.
+// What the nodes of the simulated cluster keep on disk, and which cluster forms from that.
 #include <algorithm>
+#include <utility>
 
 #include "tests/simulation/sim_cluster.h"
 
 namespace drover::simulation {
 
-using rollout::ShardState;
-
-void SimCluster::Copied(int i) {
-  std::set<std::string>& whole = copied_[i];
-  whole.clear();
-  for (const Shard& shard : shards_) {
-    if (shard.in_sync.contains(i)) whole.insert(shard.Name());
-  }
-  copied_settings_ = settings;
+std::set<std::string> SimCluster::Volume::Indexes() const {
+  std::set<std::string> names;
+  if (state == nullptr) return names;
+  for (const Shard& shard : state->shards) names.insert(shard.index);
+  return names;
 }
 
-void SimCluster::Empty(int i) {
-  Node& node = nodes_[static_cast<size_t>(i)];
-  node.emptied = true;
-  node.id += "-anew";
+std::set<std::string> SimCluster::Indexes() const {
+  std::set<std::string> names;
+  for (const Shard& shard : shards_) names.insert(shard.index);
+  return names;
+}
+
+std::shared_ptr<const SimCluster::State> SimCluster::SaveState() {
+  State state{next_id_++, uuid_, newest_index_, shards_, settings, repositories, exclusions, {}};
+  for (const Node& node : nodes_) state.voter_ids.push_back(node.votes_as);
+  return std::make_shared<const State>(std::move(state));
+}
+
+void SimCluster::LoadState(const State& state) {
+  uuid_ = state.uuid;
+  newest_index_ = state.newest_index;
+  shards_ = state.shards;
+  settings = state.settings;
+  repositories = state.repositories;
+  exclusions = state.exclusions;
+  for (size_t i = 0; i < nodes_.size(); ++i) nodes_[i].votes_as = state.voter_ids[i];
   for (Shard& shard : shards_) {
-    shard.in_sync.erase(i);
+    shard.new_writes = 0;
     for (Copy& copy : shard.copies) {
-      if (copy.last_node == i) copy.last_node = -1;
+      copy = {.primary = copy.primary,
+              .last_node = copy.node >= 0 ? copy.node : copy.last_node,
+              .search = copy.search};
     }
   }
-  if (std::all_of(nodes_.begin(), nodes_.end(), [](const Node& n) { return n.emptied; })) {
-    BeginAnew();
-  }
 }
 
-void SimCluster::BeginAnew() {
-  shards_.clear();
-  settings.clear();
-  exclusions.clear();
-  archived.clear();
-  repositories_.clear();
-  uuid_ = "uuid-2";
-}
-
-void SimCluster::BringBack(int i) {
-  brought_back_.insert(i);
-  for (Shard& shard : shards_) {
-    if (copied_[i].contains(shard.Name())) {
-      shard.in_sync.insert(i);
-    } else {
-      shard.in_sync.erase(i);
-    }
-  }
-  if (brought_back_.size() == copied_.size()) settings = copied_settings_;
-}
-
-void SimCluster::Retain() {
-  if (!retained_) retained_ = {nodes_, shards_, settings, repositories_, uuid_};
-}
-
-// While other nodes keep their data, this one's is outdated.
-void SimCluster::Revert(int i) {
+void SimCluster::ReplaceVolume(int i, Volume volume) {
   Node& node = nodes_[static_cast<size_t>(i)];
-  node.id = retained_->nodes[static_cast<size_t>(i)].id;
-  node.emptied = false;
-  for (Shard& shard : shards_) shard.in_sync.erase(i);
-  reverted_.insert(i);
-  if (reverted_.size() < nodes_.size()) return;
-  shards_ = retained_->shards;
-  settings = retained_->settings;
-  repositories_ = retained_->repositories;
-  uuid_ = retained_->uuid;
+  node.id = volume.node_id;
+  node.replaced = true;
+  volumes_[static_cast<size_t>(i)] = std::move(volume);
 }
 
-void SimCluster::RestoreIndices(std::vector<std::string> indices, bool with_settings, bool rest) {
-  if (with_settings) settings = snapshot_settings_;
-  for (const Shard& first : first_shards_) {
-    if (rest && (indices.empty() || indices.back() != first.index)) indices.push_back(first.index);
+// The cluster of most voters forms, from their newest state. Empty volumes bootstrap a new one.
+void SimCluster::Discover() {
+  if (std::ranges::any_of(nodes_, &Node::joined) || std::ranges::none_of(nodes_, &Node::replaced))
+    return;
+  std::map<std::string, size_t> votes;  // by UUID
+  std::map<std::string, std::shared_ptr<const State>> newest;
+  for (const int voter : voters_) {
+    const auto& state = VolumeOf(voter).state;
+    ++votes[state == nullptr ? "" : state->uuid];
   }
-  for (const std::string& index : indices) {
-    const auto of_index = [&index](const Shard& shard) { return shard.index == index; };
-    if (std::any_of(shards_.begin(), shards_.end(), of_index)) continue;
-    for (const Shard& first : first_shards_) {
-      if (!of_index(first)) continue;
-      Shard shard;
-      shard.index = first.index;
-      shard.number = first.number;
-      shard.replicas = first.replicas;
-      shard.copies.resize(first.copies.size());
-      shard.copies.front().primary = true;
-      shard.only = first.only;
-      for (size_t i = 0; i < first.copies.size(); ++i)
-        shard.copies[i].search = first.copies[i].search;
-      shard.from_snapshot = true;
-      shards_.push_back(std::move(shard));
+  for (const Volume& volume : volumes_) {
+    if (volume.state == nullptr) continue;
+    auto& known = newest[volume.state->uuid];
+    if (known == nullptr || known->version < volume.state->version) known = volume.state;
+  }
+  const auto winner = std::ranges::find_if(
+      votes, [this](const auto& entry) { return 2 * entry.second > voters_.size(); });
+  if (winner == votes.end()) return;
+  State fresh{0, "uuid-" + std::to_string(next_id_++), "2.17.1", {}, {}, {}, {}, {}};
+  for (Node& node : nodes_) {
+    fresh.voter_ids.push_back(node.id);
+    node.replaced = true;
+  }
+  if (winner->first.empty()) archived.clear();
+  LoadState(winner->first.empty() ? fresh : *newest.at(winner->first));
+}
+
+bool SimCluster::HasOnDisk(int i, const Shard& shard) const {
+  const auto& saved = VolumeOf(i).state;
+  return saved != nullptr && std::ranges::any_of(saved->shards, [&](const Shard& one) {
+           return one.uuid == shard.uuid && one.number == shard.number && one.in_sync.contains(i) &&
+                  one.documents == shard.documents;
+         });
+}
+
+void SimCluster::CompareVolume(int i) {
+  nodes_[static_cast<size_t>(i)].replaced = false;
+  for (Shard& shard : shards_) {
+    if (!HasOnDisk(i, shard)) shard.in_sync.erase(i);
+    for (Copy& copy : shard.copies) {
+      // The cluster goes on waiting for the node that has left.
+      if (copy.last_node == i && VolumeOf(i).state == nullptr) copy.last_node = -1;
     }
   }
-  Reroute();
 }
 
-void SimCluster::RecoverFromSnapshot(Shard& shard) {
-  for (size_t i = 0; i < nodes_.size(); ++i) {
-    const size_t node = (i + static_cast<size_t>(shard.number)) % nodes_.size();
-    if (!nodes_[node].joined) continue;
-    if (!shard.only.empty() && !shard.only.contains(static_cast<int>(node))) continue;
-    shard.copies.front().primary = true;
-    return Recover(shard.copies.front(), static_cast<int>(node));
+bool SimCluster::HasWholeCopy(const Shard& shard) const {
+  return std::ranges::any_of(shard.in_sync, [&](int i) {
+    return !nodes_[static_cast<size_t>(i)].replaced || HasOnDisk(i, shard);
+  });
+}
+
+std::map<std::string, std::vector<Document>> SimCluster::Documents() const {
+  std::map<std::string, std::vector<Document>> all;
+  for (const Shard& shard : shards_) {
+    std::vector<Document>& of_index = all[shard.index];
+    if (HasWholeCopy(shard))
+      of_index.insert(of_index.end(), shard.documents.begin(), shard.documents.end());
   }
+  return all;
 }
 
 int SimCluster::Lost() const {
-  int lost = 0;
-  for (const Shard& first : first_shards_) {
-    const bool whole = std::any_of(shards_.begin(), shards_.end(), [&first](const Shard& shard) {
-      return shard.index == first.index && shard.number == first.number && !shard.in_sync.empty();
+  return static_cast<int>(std::ranges::count_if(first_shards_, [this](const Shard& first) {
+    return std::ranges::none_of(shards_, [&](const Shard& shard) {
+      return shard.Name() == first.Name() && HasWholeCopy(shard);
     });
-    lost += whole ? 0 : 1;
-  }
-  return lost;
+  }));
 }
 
 }  // namespace drover::simulation

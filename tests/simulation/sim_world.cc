@@ -45,6 +45,10 @@ rollout::World SimReach::Observe(bool with_hosts, bool assume_connected) {
   world.open = driver::OpenTimesOf(around_.windows, world.at);
   world.applied_file = applied_file_;
   world.cluster = around_.cluster.Observe();
+  // Drover has to cope with an index whose count is unknown.
+  for (rollout::IndexView& index : world.cluster.indices) {
+    if (index.name == "users") index.docs.reset();
+  }
   world.repository = {"backups", "fs", true, {{"location", "/snap"}}, true, {}, ""};
   for (const rollout::NodeView& node : world.cluster.nodes) {
     world.repository.verified_node_ids.push_back(node.id);
