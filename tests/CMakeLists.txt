@@ -3,7 +3,7 @@
 set(unity ${CMAKE_UNITY_BUILD})
 set(CMAKE_UNITY_BUILD OFF)
 set(optimised support simulation bench)
-set(plain unit nights programs contract postgres lab packages golden fuzz lint web)
+set(plain unit commands nights programs contract postgres lab packages golden fuzz lint web)
 if(NOT DROVER_LAB_TESTS)
   list(REMOVE_ITEM plain lab packages)
 elseif(NOT DROVER_PACKAGING)

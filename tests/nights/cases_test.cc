@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/nights/installation.h"
+#include "tests/nights/site.h"
 
 namespace drover::nights {
 namespace {
@@ -13,11 +13,11 @@ using namespace std::chrono_literals;
 
 class NightTest : public ::testing::Test {
  protected:
-  explicit NightTest(std::vector<Site> sites = {{"alpha", 1, false}},
+  explicit NightTest(const std::vector<Layout>& layouts = {{"alpha", 1, false}},
                      const std::string& target = "alpha")
-      : fleet_{.mutex = {}, .sites = std::move(sites)}, command_(ShippedCommand(target)) {}
+      : fleet_(layouts), command_(ShippedCommand(target)) {}
 
-  void Publish(Defect defect = Defect::kNone) { site_.defects[++fleet_.newest_patch] = defect; }
+  void Publish(Defect defect = Defect::kNone) { site_.SetDefect(fleet_.Publish(), defect); }
 
   std::string Expect(int exit, const std::string& last_line, const std::string& options = "") {
     const Result result = drover_.Drover(command_ + " " + options);
@@ -29,82 +29,83 @@ class NightTest : public ::testing::Test {
   Fleet fleet_;
   std::string command_;
   Site& site_ = fleet_.sites.front();
-  Node& node_ = site_.nodes.front();
-  Installation drover_{fleet_};
+  SimHost& node_ = site_.world.hosts.front();
+  commands::Installation& drover_ = fleet_.drover;
 };
 
 TEST_F(NightTest, InstallsAPatchAndNamesTheFileToCommit) {
   Expect(0, "ok: alpha is healthy, writable and current");
   Publish();
-  EXPECT_THAT(Expect(0, "ok: "), HasSubstr("commit /srv/search/compose.yaml"));
-  EXPECT_EQ(node_.patch, 11);
+  EXPECT_THAT(Expect(0, "ok: "), HasSubstr("commit /srv/search/docker-compose.yml"));
+  EXPECT_EQ(PatchOn(node_), 2);
 }
 
 TEST_F(NightTest, RefusesPendingEditsUnlessTheyAreAccepted) {
   Publish();
-  site_.during_trial = [this] { ++node_.file_settings; };
+  site_.during_trial = [this] { ++node_.file_revision; };
   Expect(2, "action.auto_create_index");
   Expect(2, "--waive U1");
-  EXPECT_EQ(node_.stopped_at, Time());
+  EXPECT_EQ(node_.stopped_at(), Time());
   Expect(0, "ok: ", "--waive U1 --reason planned");
-  EXPECT_EQ(node_.settings, 1);
+  EXPECT_EQ(node_.container_revision(), 1);
 }
 
 TEST_F(NightTest, StopsNoNodeWithoutATrialAndAReturn) {
   Publish(Defect::kTrialTimesOut);
   Expect(2, "--waive T1");
-  site_.has_old_agent = true;
+  site_.world.has_old_agent = true;
   Expect(2, "upgrade drover-agent on alpha1; to accept it: --waive T1");
-  site_.can_return = false;
+  site_.world.can_return = false;
   Expect(2, "--waive U2");
-  EXPECT_EQ(node_.stopped_at, Time());
+  EXPECT_EQ(node_.stopped_at(), Time());
   Expect(0, "ok: ", "--waive U2 --waive T1 --reason known");
 }
 
 TEST_F(NightTest, ReportsAFileThatNamesTheOldVersionAgain) {
   Publish();
   Expect(0, "ok: ");
-  node_.file_patch = kFirstPatch;
+  node_.EditByHand(VersionOf(kFirstPatch));
   const std::string text =
-      "/srv/search/compose.yaml:3 names 2.19.10, but 2.19.11 has written the data";
+      "/srv/search/docker-compose.yml:3 names 2.19.1, but 2.19.2 has written the data";
   EXPECT_THAT(Expect(2, text), Not(HasSubstr("--from-files")));
   EXPECT_THAT(drover_.Drover("status").output, HasSubstr(text));
   EXPECT_THAT(drover_.Drover("repair alpha --plan").output, HasSubstr(text));
-  node_.file_patch = node_.patch;
+  node_.EditByHand(VersionOf(PatchOn(node_)));
   EXPECT_THAT(drover_.Drover("status").output, Not(HasSubstr(text)));
 }
 
 TEST_F(NightTest, ReportsAFileThatIsSetBackDuringTheWatch) {
   Publish();
   const Result result = drover_.Drover(command_, [this] {
-    if (node_.patch == 11 && Now() - node_.started_at > 5min) node_.file_patch = kFirstPatch;
+    if (PatchOn(node_) == 2 && Now() - node_.Container().started_at > 5min)
+      node_.EditByHand(VersionOf(kFirstPatch));
     return true;
   });
   EXPECT_EQ(result.exit, 2) << result.output;
-  EXPECT_THAT(result.last_line, HasSubstr("names 2.19.10"));
+  EXPECT_THAT(result.last_line, HasSubstr("names 2.19.1"));
 }
 
 TEST_F(NightTest, ReportsBlockedWritesAndRemovesTheBackupThatCausesThem) {
   Publish();
   Expect(0, "ok: ");
-  for (int day = 0; day < 5; ++day) drover_.PassDay();
-  site_.other_files = 33;
+  for (int day = 0; day < 5; ++day) fleet_.PassDay();
+  site_.world.other_files = 33;
   Expect(10, "alpha refuses writes");
   Expect(0, "ok: ");
 }
 
 TEST_F(NightTest, FailsWithoutTheRegistryUnlessOfflineOrAttended) {
-  fleet_.registry_answers = false;
-  Expect(12, "127.0.0.1:1 does not answer");
+  fleet_.world.SetRegistry(false);
+  Expect(12, "the registry does not answer");
   Expect(0, "ok: ", "--offline");
   EXPECT_EQ(drover_.Drover("upgrade alpha --to patch --yes").exit, 0);
 }
 
 TEST_F(NightTest, RollsBackACrashIfNobodyHasWritten) {
   Publish(Defect::kCrashesSoon);
-  Expect(6, "rolled back to 2.19.10");
-  EXPECT_EQ(node_.patch, 10);
-  Expect(12, "2.19.11 is held back");
+  Expect(6, "rolled back to 2.19.1");
+  EXPECT_EQ(PatchOn(node_), 1);
+  Expect(12, "2.19.2 is held back");
   Publish();
   Expect(0, "ok: ");
 }
@@ -115,31 +116,31 @@ TEST_F(NightTest, LeavesACrashAfterWritesToAPerson) {
   Expect(5, "not rolled back: a rollback loses");
   Publish();
   Expect(5, "drover rollout rollback");
-  EXPECT_EQ(node_.patch, 11);
+  EXPECT_EQ(PatchOn(node_), 2);
 }
 
 TEST_F(NightTest, ANewSettingIsALossToo) {
   Publish(Defect::kCrashesSoon);
   drover_.DroverFor(2min, command_);
-  site_.cluster_settings["search.max_buckets"] = "9";
+  site_.world.cluster.settings["search.max_buckets"] = "9";
   Expect(5, "loses the changes to setting search.max_buckets");
 }
 
 TEST_F(NightTest, AWriteDuringTheRollbacksTrialStopsIt) {
   Publish(Defect::kCrashesSoon);
   drover_.DroverFor(2min, command_);
-  site_.during_trial = [this] { ++site_.indexes.begin()->second; };
+  site_.during_trial = [this] { site_.Write(); };
   Expect(5, "its rollback has not finished");
   Expect(5, "clients have written");
-  EXPECT_TRUE(node_.running && node_.patch == 11);
+  EXPECT_TRUE(node_.running() && PatchOn(node_) == 2);
 }
 
 TEST_F(NightTest, TheRollbackCountsOnlyOnceTheIndexesAreBack) {
   Publish(Defect::kCrashesSoon);
   drover_.DroverFor(2min, command_);
-  site_.during_trial = [this] { site_.recovers_at = Now() + 1min; };
+  site_.during_trial = [this] { site_.world.recovers_at = Now() + 1min; };
   Expect(6, "rolled back");
-  EXPECT_GE(node_.stopped_at, site_.recovers_at);
+  EXPECT_GE(node_.stopped_at(), site_.world.recovers_at);
 }
 
 TEST_F(NightTest, DoesNotRollBackAPersonsUpgrade) {
@@ -151,7 +152,7 @@ TEST_F(NightTest, DoesNotRollBackAPersonsUpgrade) {
 TEST_F(NightTest, ReportsACrashOfTheNextDay) {
   Publish(Defect::kCrashesNextDay);
   Expect(0, "ok: ");
-  drover_.PassDay();
+  fleet_.PassDay();
   Expect(10, "has crashed once since the upgrade");
   Expect(10, "OutOfMemoryError; next: drover rollout rollback");
 }
@@ -161,7 +162,7 @@ TEST_F(NightTest, WatchesAgainAfterAReboot) {
   EXPECT_EQ(drover_.DroverFor(9min, command_).exit, 9);
   drover_.Reboot();
   Expect(0, "ok: ");
-  EXPECT_GE(Now() - node_.started_at, 10min);
+  EXPECT_GE(Now() - node_.Container().started_at, 10min);
 }
 
 TEST_F(NightTest, ANewerPatchEndsARolloutThatHasReturned) {
@@ -185,7 +186,7 @@ class FleetNightTest : public NightTest {
 TEST_F(FleetNightTest, RebuildsACrashedNodeAndGoesNoFurther) {
   site_.clients_write = true;
   Publish(Defect::kCrashesSoon);
-  Expect(5, "rolled back to 2.19.10");
+  Expect(5, "rolled back to 2.19.1");
   Expect(5, "waits for you");
   drover_.Drover("rollout abort --yes " + drover_.OpenCampaign());
   Expect(12, "held back");
@@ -196,20 +197,20 @@ TEST_F(FleetNightTest, RebuildsACrashedNodeAndGoesNoFurther) {
 TEST_F(FleetNightTest, AnEditDuringTheWatchDoesNotReachTheNextNode) {
   Publish();
   drover_.DroverFor(9min, command_);
-  for (Node& node : site_.nodes) ++node.file_settings;
+  for (SimHost& node : site_.world.hosts) ++node.file_revision;
   Expect(5, "action.auto_create_index");
   EXPECT_EQ(site_.upgrades.size(), 1U);
 }
 
 TEST_F(FleetNightTest, OneBadClusterFailsAQuietNight) {
   Expect(0, "ok: every selected cluster");
-  fleet_.sites.back().other_files = 52;
+  fleet_.sites.back().world.other_files = 52;
   Expect(10, "beta refuses writes");
 }
 
 TEST_F(FleetNightTest, ARefusalNamesItsOption) {
   Publish();
-  fleet_.sites.back().can_return = false;
+  fleet_.sites.back().world.can_return = false;
   Expect(2, "--waive U2");
 }
 

@@ -11,24 +11,27 @@ constexpr Millis kLongestAge = std::chrono::days(14) + std::chrono::minutes(1);
 
 // Whether anything in the evening could keep it from running `patch` in the morning.
 bool HasObstacle(const Site& site, int patch) {
-  return !IsHealthy(site) || !site.can_return || site.during_trial ||
+  return !site.IsHealthy() || !site.world.can_return || site.during_trial ||
          site.DefectOf(patch) != Defect::kNone ||
-         std::ranges::any_of(site.nodes, [&site](const Node& node) {
-           return node.file_settings != node.settings || node.file_patch != node.patch ||
-                  site.DiskUse(node) >= 85 || site.DefectOf(node.patch) != Defect::kNone;
+         std::ranges::any_of(site.world.hosts, [&site](const SimHost& host) {
+           return host.file_revision != host.container_revision() ||
+                  PatchOf(host.file_image()) != PatchOn(host) || site.world.DiskUse(host) >= 85 ||
+                  site.DefectOf(PatchOn(host)) != Defect::kNone;
          });
 }
 
 }  // namespace
 
-bool IsHealthy(const Site& site) {
-  return std::ranges::all_of(site.nodes,
-                             [](const Node& node) { return node.running && node.crashes == 0; });
-}
-
-Oracle::Oracle(const Fleet& all, int stopped_at)
-    : fleet_(all), before_(all.sites), stopped_at_(stopped_at) {
-  for (const Site& site : before_) rejected_ = std::max(rejected_, site.rejected);
+Oracle::Oracle(const Fleet& all, int stopped_at) : fleet_(all), stopped_at_(stopped_at) {
+  for (const Site& site : all.sites) {
+    rejected_ = std::max(rejected_, site.rejected);
+    had_obstacle_ = had_obstacle_ || HasObstacle(site, all.newest_patch);
+    upgrades_before_[site.world.name] = site.upgrades.size();
+    for (const SimHost& host : site.world.hosts) {
+      nodes_before_[host.name()] = {PatchOn(host), host.container_revision(), host.changes().stops,
+                                    host.retained()};
+    }
+  }
 }
 
 void Oracle::Require(bool holds, const std::string& violation) {
@@ -41,97 +44,103 @@ void Oracle::CheckExit(const Result& result) {
     Require(result.exit != 9, "exit: the command was still waiting after 12 hours");
     Require(result.last_line.starts_with("failed: ") && result.last_line.size() > 30,
             "exit: no reason");
-    Require(stopped_at_ > 0 || !fleet_.registry_answers || newest <= rejected_ ||
-                std::ranges::any_of(
-                    before_, [newest](const Site& site) { return HasObstacle(site, newest); }),
-            "progress: the run failed without a cause");
+    Require(
+        stopped_at_ > 0 || !fleet_.world.registry_answers || newest <= rejected_ || had_obstacle_,
+        "progress: the run failed without a cause");
     return;
   }
-  Require(fleet_.registry_answers, "exit: 0 without the registry");
+  Require(fleet_.world.registry_answers, "exit: 0 without the registry");
   for (const Site& site : fleet_.sites) {
-    Require(IsHealthy(site), "exit: 0, but unhealthy: " + site.name);
-    Require(!site.RefusesWrites(), "exit: 0, but not writable: " + site.name);
-    Require(Now() - site.upgraded_at >= std::chrono::minutes(10),
-            "watch: too short on " + site.name);
-    for (const Node& node : site.nodes) {
-      Require(node.patch == newest && node.file_patch == newest,
-              "exit: 0, but not current: " + node.name);
-      Require(site.DefectOf(node.patch) != Defect::kCrashesSoon,
-              "watch: it missed the crash of " + node.name);
+    const std::string& name = site.world.name;
+    Require(site.IsHealthy(), "exit: 0, but unhealthy: " + name);
+    Require(!site.world.RefusesWrites(), "exit: 0, but not writable: " + name);
+    Require(Now() - site.upgraded_at >= std::chrono::minutes(10), "watch: too short on " + name);
+    for (const SimHost& host : site.world.hosts) {
+      Require(PatchOn(host) == newest && PatchOf(host.file_image()) == newest,
+              "exit: 0, but not current: " + host.name());
+      Require(site.DefectOf(PatchOn(host)) != Defect::kCrashesSoon,
+              "watch: it missed the crash of " + host.name());
     }
   }
 }
 
-void Oracle::CheckChanges(const Site& before, const Site& site) {
-  for (size_t i = 0; i < site.nodes.size(); ++i) {
-    Require(site.nodes[i].settings == before.nodes[i].settings,
-            "image: edits were deployed on " + site.name);
-    const bool was_stopped = site.nodes[i].stopped_at != before.nodes[i].stopped_at;
-    Require(!was_stopped || site.upgrades.size() > before.upgrades.size() ||
-                site.nodes[i].patch < before.nodes[i].patch,
-            "trial: a node was stopped for nothing on " + site.name);
+void Oracle::CheckChanges(const Site& site) {
+  const std::string& name = site.world.name;
+  const size_t upgrades_before = upgrades_before_.at(name);
+  for (const SimHost& host : site.world.hosts) {
+    const NodeBefore& before = nodes_before_.at(host.name());
+    Require(host.container_revision() == before.revision, "image: edits were deployed on " + name);
+    Require(host.changes().stops == before.stops || site.upgrades.size() > upgrades_before ||
+                PatchOn(host) < before.patch,
+            "trial: a node was stopped for nothing on " + name);
   }
-  for (size_t i = before.upgrades.size(); i < site.upgrades.size(); ++i) {
+  for (size_t i = upgrades_before; i < site.upgrades.size(); ++i) {
     const Upgrade& upgrade = site.upgrades[i];
-    const std::string what = VersionOf(upgrade.patch) + " on " + site.name;
+    const std::string what = VersionOf(upgrade.patch) + " on " + name;
     Require(upgrade.was_tried, "trial: none has passed for " + what);
     Require(upgrade.could_return, "return: there was none from " + what);
     Require(upgrade.patch > rejected_,
             "memory: a release that is not newer than a rejected one: " + what);
     Require(upgrade.patch > stopped_at_, "memory: a stopped campaign was overtaken by " + what);
   }
-  Require(site.indexes == site.acknowledged, "loss: writes are missing on " + site.name);
+  Require(site.world.cluster.Documents() == site.acknowledged,
+          "loss: writes are missing on " + name);
 }
 
 // Beyond the limits, a site may keep the backup of its last attempt, and its way back from a
 // defect.
-void Oracle::CheckDisk(const Site& before, const Site& site) {
-  const bool needs_way_back = std::ranges::any_of(site.nodes, [&site](const Node& node) {
-    return site.DefectOf(node.patch) == Defect::kCrashesSoon;
+void Oracle::CheckDisk(const Site& site) {
+  const commands::Site& world = site.world;
+  const bool needs_way_back = std::ranges::any_of(world.hosts, [&site](const SimHost& host) {
+    return site.DefectOf(PatchOn(host)) == Defect::kCrashesSoon;
   });
-  const auto lags = [&site](const Node& node) { return node.patch != site.nodes.front().patch; };
+  const auto lags = [&world](const SimHost& host) {
+    return PatchOn(host) != PatchOn(world.hosts.front());
+  };
   const bool may_be_open =
-      needs_way_back || std::ranges::any_of(site.nodes, lags) ||
+      needs_way_back || std::ranges::any_of(world.hosts, lags) ||
       (!site.upgrades.empty() && site.DefectOf(site.upgrades.back().patch) == Defect::kFailsStart);
   const auto is_needed = [&](Time at) {
-    return !IsHealthy(site) || (may_be_open && at > site.upgraded_at - std::chrono::hours(1)) ||
+    return !site.IsHealthy() || (may_be_open && at > site.upgraded_at - std::chrono::hours(1)) ||
            needs_way_back;
   };
-  const int fullest = IsHealthy(site) ? kHighWatermark : kFloodStage - 1;
-  Require(site.snapshots.contains("owners"), "disk: the owner's snapshot is gone");
-  Require(site.snapshots.size() - 1 <= kKeptUpgrades + 1,
-          "disk: too many snapshots of " + site.name);
-  for (const auto& [name, snapshot] : site.snapshots)
-    Require(name == "owners" || is_needed(snapshot.started_at) ||
-                Now() - snapshot.started_at <= kLongestAge,
-            "disk: an old snapshot of " + site.name);
-  for (size_t i = 0; i < site.nodes.size(); ++i) {
-    const Node& node = site.nodes[i];
-    const bool is_full_anyway = !IsHealthy(site) && site.DiskUse(node, false) >= kFloodStage;
-    Require(node.backups.size() <= kKeptUpgrades + 1, "disk: too many backups on " + node.name);
-    Require(node.pulled.size() <= kKeptUpgrades + 2 + node.retained.size(),
-            "disk: too many images on " + node.name);
-    Require(may_be_open || is_full_anyway ||
-                site.DiskUse(node) <= std::max(fullest, site.DiskUse(node, false)),
-            "disk: backups fill " + node.name);
-    Require(!needs_way_back || site.nodes.size() > 1 || !node.backups.empty(),
-            "disk: no way back on " + node.name);
-    for (const auto& [name, copy] : node.backups) {
-      Require(is_needed(copy.at) || Now() - copy.at <= kLongestAge,
-              "disk: an old backup on " + node.name);
-      Require(copy.patch == kFirstPatch || node.pulled.contains(copy.patch),
-              "disk: a backup lacks its image on " + node.name);
+  const int fullest = site.IsHealthy() ? commands::kHighWatermark : commands::kFloodStage - 1;
+  std::vector<rollout::SnapshotView> snapshots = world.cluster.Snapshots();
+  const size_t owners =
+      std::erase_if(snapshots, [](const auto& one) { return one.name == "owners"; });
+  Require(owners > 0 || world.spec.snapshot.repository.empty(),
+          "disk: the owner's snapshot is gone");
+  Require(snapshots.size() <= kKeptUpgrades + 1, "disk: too many snapshots of " + world.name);
+  for (const rollout::SnapshotView& snapshot : snapshots)
+    Require(is_needed(snapshot.started_at) || Now() - snapshot.started_at <= kLongestAge,
+            "disk: an old snapshot of " + world.name);
+  for (const SimHost& host : world.hosts) {
+    const int without_backups = world.DiskUse(host, false);
+    const bool is_full_anyway = !site.IsHealthy() && without_backups >= commands::kFloodStage;
+    Require(host.backups().size() <= kKeptUpgrades + 1, "disk: too many backups on " + host.name());
+    Require(host.pulled().size() <= kKeptUpgrades + 2 + host.retained().size(),
+            "disk: too many images on " + host.name());
+    Require(
+        may_be_open || is_full_anyway || world.DiskUse(host) <= std::max(fullest, without_backups),
+        "disk: backups fill " + host.name());
+    Require(!needs_way_back || world.hosts.size() > 1 || !host.backups().empty(),
+            "disk: no way back on " + host.name());
+    for (const auto& [name, backup] : host.backups()) {
+      Require(is_needed(backup.at) || Now() - backup.at <= kLongestAge,
+              "disk: an old backup on " + host.name());
+      Require(host.VersionIn(backup.image) != nullptr,
+              "disk: a backup lacks its image on " + host.name());
     }
-    for (const auto& [name, copy] : before.nodes[i].retained)
-      Require(node.retained.contains(name), "disk: retained data is gone on " + node.name);
+    for (const auto& [name, data] : nodes_before_.at(host.name()).retained)
+      Require(host.retained().contains(name), "disk: retained data is gone on " + host.name());
   }
 }
 
 std::vector<std::string> Oracle::Violations(const Result& result) {
   CheckExit(result);
-  for (size_t i = 0; i < before_.size(); ++i) {
-    CheckChanges(before_[i], fleet_.sites[i]);
-    CheckDisk(before_[i], fleet_.sites[i]);
+  for (const Site& site : fleet_.sites) {
+    CheckChanges(site);
+    CheckDisk(site);
   }
   return violations_;
 }

@@ -2,7 +2,7 @@
 #ifndef DROVER_TESTS_NIGHTS_ORACLE_H_
 #define DROVER_TESTS_NIGHTS_ORACLE_H_
 
-#include "tests/nights/installation.h"
+#include "tests/nights/site.h"
 
 namespace drover::nights {
 
@@ -16,19 +16,24 @@ class Oracle {
   std::vector<std::string> Violations(const Result& result);
 
  private:
+  struct NodeBefore {
+    int patch = 0, revision = 0, stops = 0;
+    std::map<std::string, SimHost::Data> retained;
+  };
+
   void Require(bool holds, const std::string& violation);
   void CheckExit(const Result& result);
-  void CheckChanges(const Site& before, const Site& site);
-  void CheckDisk(const Site& before, const Site& site);
+  void CheckChanges(const Site& site);
+  void CheckDisk(const Site& site);
 
   const Fleet& fleet_;
-  std::vector<Site> before_;
+  std::map<std::string, NodeBefore> nodes_before_;  // by host
+  std::map<std::string, size_t> upgrades_before_;   // by site
+  bool had_obstacle_ = false;
   int stopped_at_;
   int rejected_ = 0;
   std::vector<std::string> violations_;
 };
-
-bool IsHealthy(const Site& site);
 
 }  // namespace drover::nights
 

@@ -18,20 +18,21 @@ struct YearOptions {
   std::string rule = {};  // only its violations count
 };
 
+std::vector<Layout> LayoutsOf(const YearOptions& options) {
+  const Layout first{"alpha", 1, options.seed % 2 == 0};
+  if (!options.is_fleet) return {first};
+  return {first, {"beta", 1, options.seed % 2 == 1}, {"gamma", 3, true}};
+}
+
 class Year {
  public:
   explicit Year(const YearOptions& options)
       : options_(options),
         random_(options.seed),
         command_(ShippedCommand(options.is_fleet ? "--all --waves 1,rest --soak 2m --at-once 1"
-                                                 : "alpha")) {
+                                                 : "alpha")),
+        fleet_(LayoutsOf(options)) {
     command_.replace(command_.find(options.replace), options.replace.size(), options.with);
-    fleet_.sites.emplace_back("alpha", 1, options.seed % 2 == 0);
-    if (options.is_fleet) {
-      fleet_.sites.emplace_back("beta", 1, options.seed % 2 == 1);
-      fleet_.sites.emplace_back("gamma", 3, true);
-    }
-    drover_ = std::make_unique<Installation>(fleet_);
   }
 
   // The first violation, with the nights before it; empty if there is none.
@@ -43,7 +44,7 @@ class Year {
       ++exits[result.exit];
       if (!options_.is_fleet || result.exit != 5) {
         stopped_at_ = 0;
-      } else if (stopped_at_ == 0 && fleet_.registry_answers) {
+      } else if (stopped_at_ == 0 && fleet_.world.registry_answers) {
         stopped_at_ = fleet_.newest_patch;
       } else {
         stopped_at_ = std::max(stopped_at_, kFirstPatch);
@@ -60,7 +61,7 @@ class Year {
   }
 
   [[nodiscard]] size_t upgrades() const {
-    return fleet_.sites.back().upgrades.size() / fleet_.sites.back().nodes.size();
+    return fleet_.sites.back().upgrades.size() / fleet_.sites.back().world.hosts.size();
   }
 
   std::map<int, int> exits;
@@ -69,82 +70,84 @@ class Year {
   bool OneIn(size_t n) { return random_() % n == 0; }
 
   void Owner(const std::string& command) {
-    log_ += "owner: " + command + ": " + drover_->Drover(command).last_line;
+    log_ += "owner: " + command + ": " + drover_.Drover(command).last_line;
   }
 
   void Publish() {
-    ++fleet_.newest_patch;
+    const int patch = fleet_.Publish();
     const auto defect = OneIn(2) ? Defect::kNone : static_cast<Defect>(1 + (random_() % 5));
     for (Site& site : fleet_.sites) {
-      if (!options_.is_fleet || OneIn(2)) site.defects[fleet_.newest_patch] = defect;
+      if (!options_.is_fleet || OneIn(2)) site.SetDefect(patch, defect);
     }
-    log_ += "release " + VersionOf(fleet_.newest_patch) + ", defect " +
-            std::to_string(static_cast<int>(defect)) + "\n";
+    log_ += "release " + VersionOf(patch) + ", defect " + std::to_string(static_cast<int>(defect)) +
+            "\n";
   }
 
   void Disturb(Site& site) {
     const size_t rarity = fleet_.sites.size();
-    Node& node = site.nodes[random_() % site.nodes.size()];
+    SimHost& node = site.world.hosts[random_() % site.world.hosts.size()];
     site.clients_write = OneIn(2);
-    site.can_return = !OneIn(10 * rarity);
+    site.world.can_return = !OneIn(10 * rarity);
     site.during_trial = nullptr;
-    if (OneIn(15 * rarity)) site.during_trial = [&node] { ++node.file_settings; };
-    if (OneIn(20 * rarity)) ++node.file_settings;
-    if (OneIn(80 * rarity)) node.file_patch = kFirstPatch;  // git reset
-    if (OneIn(50 * rarity)) site.other_files = OneIn(2) ? 25 : 52;
+    if (OneIn(15 * rarity)) site.during_trial = [&node] { ++node.file_revision; };
+    if (OneIn(20 * rarity)) ++node.file_revision;
+    if (OneIn(80 * rarity)) node.EditByHand(VersionOf(kFirstPatch));  // git reset
+    if (OneIn(50 * rarity)) site.world.other_files = OneIn(2) ? 25 : 52;
   }
 
   // The owner leaves a rollout that has returned to Drover.
   void Tend(Site& site) {
-    site.other_files = 2;
-    for (Node& node : site.nodes) {
-      node.file_settings = node.settings;
-      node.file_patch = node.patch;
-      node.retained.clear();
+    site.world.other_files = 2;
+    for (SimHost& node : site.world.hosts) {
+      node.file_revision = node.container_revision();
+      node.EditByHand(VersionOf(PatchOn(node)));
+      while (!node.retained().empty())
+        node.RemoveLeftover(std::string(node.retained().begin()->first));
     }
-    const auto open = drover_->OpenRollout(site.name);
+    const auto open = drover_.OpenRollout(site.world.name);
     const bool has_second_thoughts = OneIn(6) && Now() - site.upgraded_at < std::chrono::days(3);
     if (open ? HasReturned(*open) && options_.replace != "--unattended"
-             : site.nodes.size() > 1 || (IsHealthy(site) && !has_second_thoughts))
+             : site.world.hosts.size() > 1 || (site.IsHealthy() && !has_second_thoughts))
       return;
     site.during_trial = nullptr;
-    Owner("rollback --yes " + site.name + (site.nodes.size() == 1 && !open ? " --tier 2" : ""));
-    site.acknowledged = site.indexes;
+    Owner("rollback --yes " + site.world.name +
+          (site.world.hosts.size() == 1 && !open ? " --tier 2" : ""));
+    site.AcknowledgePresentDocuments();
   }
 
   void Day() {
-    drover_->PassDay();
-    if (options_.forgets) drover_->LoseDatabase();
+    fleet_.PassDay();
+    if (options_.forgets) drover_.LoseDatabase();
     if (OneIn(3)) {
-      if (const std::string id = drover_->OpenCampaign(); !id.empty())
+      if (const std::string id = drover_.OpenCampaign(); !id.empty())
         Owner("rollout abort --yes " + id);
       stopped_at_ = 0;
       for (Site& site : fleet_.sites) Tend(site);
     }
     for (bool releases = OneIn(8); releases; releases = OneIn(5)) Publish();
-    fleet_.registry_answers = fleet_.registry_answers ? !OneIn(25) : OneIn(2);
+    fleet_.world.SetRegistry(fleet_.world.registry_answers ? !OneIn(25) : OneIn(2));
     for (Site& site : fleet_.sites) Disturb(site);
-    if (OneIn(40)) drover_->Reboot();
+    if (OneIn(40)) drover_.Reboot();
   }
 
   // The timer also runs after a boot.
   Result Night() {
     if (OneIn(5)) {
       const bool reboots = OneIn(2);
-      Result first = drover_->DroverFor(
+      Result first = drover_.DroverFor(
           std::chrono::seconds(random_() % (600 * fleet_.sites.size())), command_);
       if (first.exit != 9) return first;
       log_ += reboots ? "reboot\n" : "killed\n";
-      if (reboots) drover_->Reboot();
+      if (reboots) drover_.Reboot();
     }
-    return drover_->Drover(command_);
+    return drover_.Drover(command_);
   }
 
   YearOptions options_;
   std::mt19937 random_;
   std::string command_, log_;
   Fleet fleet_;
-  std::unique_ptr<Installation> drover_;
+  commands::Installation& drover_ = fleet_.drover;
   int stopped_at_ = 0;
 };
 

@@ -1,0 +1,160 @@
+// Draws a sequence without running it, so it has commands that must be refused too.
+#include <functional>
+#include <initializer_list>
+#include <utility>
+
+#include "tests/commands/sequence.h"
+#include "tests/simulation/random.h"
+
+namespace drover::commands {
+namespace {
+
+class Generator {
+ public:
+  explicit Generator(uint64_t seed) : random_(seed) {
+    sequence_.seed = seed;
+    sequence_.nodes = random_.Chance(30) ? 1 : 3;
+    sequence_.has_repository = random_.Chance(sequence_.nodes == 1 ? 40 : 90);
+    sequence_.watch_seconds = random_.Chance(30) ? 40 : 0;
+  }
+
+  Sequence Run() && {
+    const auto length = static_cast<size_t>(random_.Below(8)) + 5;
+    if (random_.Chance(95)) Upgrade();
+    if (random_.Chance(40)) Add("write " + Number(9));
+    Choose({{35, [this] { RollBack(); }}, {25, [this] { Adopt(); }}, {40, [] {}}});
+    while (sequence_.steps.size() < length) AnyStep();
+    return std::move(sequence_);
+  }
+
+ private:
+  using Choice = std::pair<int, std::function<void()>>;  // with its weight
+
+  void Choose(std::initializer_list<Choice> choices) {
+    int total = 0;
+    for (const Choice& choice : choices) total += choice.first;
+    int drawn = random_.Below(total);
+    for (const auto& [weight, act] : choices) {
+      drawn -= weight;
+      if (drawn < 0) return act();
+    }
+  }
+  std::string OneOf(std::initializer_list<const char*> words) {
+    return std::data(words)[random_.Below(static_cast<int>(words.size()))];
+  }
+  std::string Maybe(int percent, const std::string& text) {
+    return random_.Chance(percent) ? text : "";
+  }
+  std::string Number(int most) { return std::to_string(1 + random_.Below(most)); }
+  std::string Node() { return "os-" + Number(sequence_.nodes); }
+  std::string Fault() { return OneOf({"exits", "hangs", "crashes", "crashes", "rejected"}); }
+  std::string Image(int faulty_percent) {
+    return " --image REPOSITORY:" + version_ + "-" +
+           (random_.Chance(faulty_percent) ? Fault() : "fixed");
+  }
+  [[nodiscard]] std::string Confirmed() const {
+    return sequence_.nodes == 1 ? " --accept-downtime --yes" : " --yes";
+  }
+  void Add(const std::string& line) { sequence_.steps.push_back({line}); }
+
+  void StopForAWhile() {
+    const std::string node = Node();
+    Add("stop " + node);
+    Add("wait");
+    Add("start " + node);
+  }
+
+  // A command that starts a rollout, and perhaps what the owner does after a Ctrl-C.
+  void AddRollout(const std::string& command, int interrupted_percent) {
+    Add(command);
+    if (!random_.Chance(interrupted_percent)) return;
+    const std::string when = random_.Chance(20) ? Number(40) + " seconds"
+                                                : Number(std::min(2, sequence_.nodes)) + " " +
+                                                      OneOf({"stops", "starts", "starts"});
+    sequence_.steps.back().details = {"interrupt after " + when};
+    Choose({{45, [this] { Add("drover rollout pause shop"); }},
+            {15, [this] { Add("drover rollout abort shop"); }},
+            {10, [this] { Add("restart controller"); }},
+            {10, [this] { Add("again"); }},
+            {25, [this] { StopForAWhile(); }},
+            {20, [this] { AnyStep(); }}});
+    if (random_.Chance(85)) Add("wait");
+    if (random_.Chance(40))
+      Add(command.starts_with("drover rollback") ? "drover rollback shop --yes" : command);
+  }
+
+  void Upgrade() {
+    if (random_.Chance(sequence_.steps.empty() ? 0 : 30)) version_ = OneOf({"2.19.4", "2.19.5"});
+    const std::string image = Maybe(55, Image(sequence_.steps.empty() ? 85 : 30));
+    const std::string full = Maybe(sequence_.has_repository ? 8 : 80, " --strategy full");
+    AddRollout("drover upgrade shop --to " + version_ + image + full + Confirmed(), 35);
+  }
+
+  void RollBack() {
+    const std::string command =
+        "drover rollback shop" +
+        Maybe(sequence_.nodes == 1 ? 50 : 15, " --tier " + OneOf({"1", "2", "3", "3"}));
+    random_.Chance(12) ? Add(command + " --plan") : AddRollout(command + " --yes", 45);
+  }
+
+  // The way on from a faulty build.
+  void Adopt() {
+    if (sequence_.nodes == 1 && random_.Chance(70)) return Upgrade();
+    if (random_.Chance(70)) Add("drover rollout abort shop --watch");
+    AddRollout("drover cluster adopt shop" + Maybe(80, Image(15)) + Confirmed(), 25);
+  }
+
+  void ChangeByHand() {
+    Choose({{3, [this] { Add("stop " + Node()); }},
+            {2, [this] { Add("start " + Node()); }},
+            {3,
+             [this] {
+               Add("up " + Node() + " " + OneOf({"2.19.1", "2.19.4", "2.19.4-fixed"}));
+             }},
+            {1, [this] { Add("edit " + Node() + " 2.19.1"); }},
+            {2, [this] { Add("create index-" + Number(3)); }},
+            {2, [this] { Add("break " + Node() + " " + version_ + " " + Fault()); }},
+            {1, [this] { Add("lose " + Node()); }},
+            {1, [this] { Add("heal"); }}});
+  }
+
+  void AnyStep() {
+    const auto type = [this](const std::string& command) {
+      return [this, command] { Add(command); };
+    };
+    Choose(
+        {{12, [this] { Upgrade(); }},
+         {14, [this] { RollBack(); }},
+         {8, [this] { Adopt(); }},
+         {14, [this] { AddRollout("printed " + Number(4), 15); }},
+         {5, type("again")},
+         {3,
+          [this] { AddRollout("drover restart shop" + Maybe(40, Image(50)) + Confirmed(), 20); }},
+         {4,
+          [this] {
+            Add("drover repair shop" + OneOf({" --yes", " --yes", " --plan"}));
+          }},
+         {4, type("drover status")},
+         {1, [this] { Add("drover plan shop --to " + version_); }},
+         {4, [this] { AddRollout("drover rollout resume shop --watch", 15); }},
+         {1, [this] { Add("drover rollout resume shop --watch --skip " + Node()); }},
+         {3, type("drover rollout abort shop --watch")},
+         {4, [this] { AddRollout("drover rollout revert shop --yes", 20); }},
+         {3, type("drover rollout close shop --yes")},
+         {2, [this] { AddRollout("backup", 20); }},
+         {10, [this] { Add("write " + Number(9)); }},
+         {9, [this] { ChangeByHand(); }},
+         {2, type("restart controller")},
+         {2, type("wait 60")}});
+  }
+
+  simulation::Random random_;
+  Sequence sequence_;
+  std::string version_ = "2.19.4";
+};
+
+}  // namespace
+
+Sequence GenerateSequence(uint64_t seed) { return Generator(seed).Run(); }
+
+}  // namespace drover::commands

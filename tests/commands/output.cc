@@ -1,0 +1,99 @@
+#include "tests/commands/output.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
+#include <set>
+
+#include "tests/commands/sequence.h"
+
+namespace drover::commands {
+namespace {
+
+// Commands stand inside sentences too, so they end at the first word that is no argument.
+bool IsArgument(const std::string& word) {
+  const bool is_id =
+      word.size() == 8 && word.find_first_not_of("0123456789abcdef") == std::string::npos;
+  return is_id || word.starts_with("--") || word.starts_with("shop") ||
+         word.find_first_of("0123456789") != std::string::npos ||
+         word.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ") == std::string::npos ||
+         word == "full" || word == "rolling" || word == "search" || word == "opensearch";
+}
+
+std::string DroverCommand(const std::vector<std::string>& words) {
+  static const std::set<std::string> kGroups = {"rollout", "cluster", "host", "snapshot", "token"};
+  if (words.size() > 1 && words[1] == "dismiss") return absl::StrJoin(words, " ");
+  const size_t names = words.size() > 1 && kGroups.contains(words[1]) ? 3 : 2;
+  std::string command;
+  for (size_t i = 0; i < words.size(); ++i) {
+    const std::string word = words[i].substr(0, words[i].find_last_not_of(".,;:)") + 1);
+    if (i >= names && !IsArgument(word)) break;
+    command += (i == 0 ? "" : " ") + word;
+    if (word != words[i]) break;
+  }
+  return command;
+}
+
+std::optional<uint64_t> NumberBefore(const std::string& text, const std::string& noun) {
+  const std::vector<std::string> words = SplitWords(text);
+  for (size_t i = 1; i < words.size(); ++i) {
+    uint64_t number = 0;
+    if (words[i].starts_with(noun) && absl::SimpleAtoi(words[i - 1], &number)) return number;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<std::string> PrintedCommands(const std::string& output) {
+  std::vector<std::string> commands;
+  const auto add = [&commands](const std::string& command) {
+    if (std::ranges::count(commands, command) == 0) commands.push_back(command);
+  };
+  for (const std::string& line : std::vector<std::string>(absl::StrSplit(output, '\n'))) {
+    if (absl::StrContains(line, "docker start ") || absl::StrContains(line, "docker compose up"))
+      add("docker: " + line);
+    for (const char* request : {"PUT _cluster/", "DELETE _cluster/", "POST _plugins/"}) {
+      if (absl::StrContains(line, request)) add(line.substr(line.find(request)));
+    }
+    for (size_t at = line.find("drover "); at != std::string::npos;
+         at = line.find("drover ", at + 1)) {
+      const std::string command = DroverCommand(SplitWords(line.substr(at)));
+      // As in "use drover restart for that", it may only name a command.
+      const bool is_whole = IsArgument(SplitWords(command).back()) || line.ends_with(command);
+      if (is_whole && !absl::StrContains(line, command + " …")) add(command);
+    }
+  }
+  return commands;
+}
+
+std::optional<std::string> TextAfter(const std::string& output, const std::string& label) {
+  const size_t at = output.find(label);
+  if (at == std::string::npos) return std::nullopt;
+  const size_t begin = at + label.size();
+  return output.substr(begin, output.find('\n', begin) - begin);
+}
+
+std::string OptionOf(const std::string& command, const std::string& option) {
+  const std::string rest = TextAfter(command, " " + option + " ").value_or("");
+  return rest.substr(0, rest.find(' '));
+}
+
+std::optional<AnnouncedLoss> ReadLoss(const std::string& output) {
+  std::string row = TextAfter(output, "\n  Data       ").value_or("no loss");
+  if (row.starts_with("no loss")) return std::nullopt;
+  row = row.substr(0, row.find("; a revert returns"));
+  AnnouncedLoss loss;
+  for (const std::string& word : SplitWords(row)) {
+    if (!loss.since) loss.since = ParseTime(word.substr(0, word.find_first_of(",;")));
+  }
+  loss.count = NumberBefore(row, "document");
+  if (!loss.count) loss.count = NumberBefore(row, "operation");
+  loss.is_uncounted = absl::StrContains(row, "could not");
+  return loss;
+}
+
+}  // namespace drover::commands

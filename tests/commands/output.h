@@ -1,0 +1,34 @@
+// What an owner reads in the output of a command.
+#ifndef DROVER_TESTS_COMMANDS_OUTPUT_H_
+#define DROVER_TESTS_COMMANDS_OUTPUT_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/base/time.h"
+
+namespace drover::commands {
+
+// In their order, each once: `drover …`, `docker …` with its line, and requests to the cluster.
+std::vector<std::string> PrintedCommands(const std::string& output);
+
+// The rest of the line after the first `label`; no value if there is none.
+std::optional<std::string> TextAfter(const std::string& output, const std::string& label);
+
+// The word after an option of a command line; empty if it has none.
+std::string OptionOf(const std::string& command, const std::string& option);
+
+// What the plan of a rollback or revert says that it loses.
+struct AnnouncedLoss {
+  std::optional<Time> since = std::nullopt;  // no value: since the rollback that is reverted
+  std::optional<uint64_t> count = std::nullopt;
+  bool is_uncounted = false;  // it says so
+};
+// No value if the output has no such plan, or if that loses nothing.
+std::optional<AnnouncedLoss> ReadLoss(const std::string& output);
+
+}  // namespace drover::commands
+
+#endif  // DROVER_TESTS_COMMANDS_OUTPUT_H_

@@ -1,0 +1,183 @@
+#include "tests/commands/owner.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_replace.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <sstream>
+
+#include "tests/commands/output.h"
+
+namespace drover::commands {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int kMostCommands = 10;
+constexpr Millis kBootTime = 15s;
+
+Site& AddShop(Fleet& fleet, const Sequence& sequence) {
+  Site& site =
+      fleet.sites.emplace_back("shop", sequence.nodes, sequence.has_repository, sequence.seed);
+  rollout::Rules& rules = site.spec.rules;
+  rules.join_timeout = rules.recover_stall = rules.snapshot_stall = 60s;
+  rules.min_healthy_time = std::chrono::seconds(sequence.watch_seconds);
+  for (const std::string version : {"2.19.1", "2.19.4", "2.19.5"}) {
+    fleet.tags.insert(version);
+    for (const char* build : {"fixed", "exits", "hangs", "crashes", "rejected"}) {
+      const std::string tag = version + "-" + build;
+      fleet.tags.insert(tag);
+      const auto fault = FaultNamed(build);
+      for (SimHost& host : site.hosts) {
+        if (fault) host.faulty_builds[tag] = *fault;
+      }
+    }
+  }
+  return site;
+}
+
+bool StartsWithAny(const std::string& text, std::initializer_list<const char*> beginnings) {
+  return std::ranges::any_of(beginnings,
+                             [&text](const char* one) { return text.starts_with(one); });
+}
+
+// These lead to no fix. To dismiss a problem is to accept it.
+bool IsDetour(const std::string& command) {
+  return StartsWithAny(command,
+                       {"drover logs", "drover events", "drover leftovers", "drover dismiss",
+                        "drover cluster show", "drover host", "drover snapshot", "drover token"});
+}
+
+// What they say or do changes with the cluster, so they are worth another try.
+bool AsksForAdvice(const std::string& command) {
+  return StartsWithAny(command, {"drover status", "drover repair", "drover rollout show"});
+}
+
+}  // namespace
+
+std::optional<simulation::FaultyBuild> FaultNamed(const std::string& name) {
+  using simulation::FaultKind;
+  using simulation::FaultyBuild;
+  if (name == "exits") return FaultyBuild{FaultKind::kNodeRejectsOptions};
+  if (name == "hangs") return FaultyBuild{FaultKind::kNodeHangs};
+  if (name == "crashes") return FaultyBuild{.crashes_after = 30s};
+  if (name != "rejected") return std::nullopt;
+  return FaultyBuild{FaultKind::kNodeRejectsOptions, rollout::TrialOutcome::kExited};
+}
+
+Owner::Owner(const Sequence& sequence)
+    : site(AddShop(fleet, sequence)), drover(fleet), oracle(site, drover) {}
+
+Result Owner::Run(const std::string& command, const std::function<bool()>& during) {
+  ++commands;
+  oracle.BeforeCommand();
+  Result result = drover.Drover(command.substr(command.find(' ')), during);
+  transcript +=
+      "\n$ " + command + "\n" + result.output + "exit " + std::to_string(result.exit) + "\n";
+  has_succeeded_ = oracle.AfterCommand(command, result);
+  return result;
+}
+
+const Result& Owner::Type(const std::string& command, const std::function<bool()>& during) {
+  last_command = command;
+  if (const std::string version = OptionOf(command, "--to"); !version.empty()) target_ = version;
+  last_result = Run(command, during);
+  if (has_succeeded_ && StartsWithAny(command, {"drover upgrade", "drover rollback"})) {
+    const size_t length = transcript.size();
+    Run(command, nullptr);
+    oracle.Require(!oracle.HasChanged(), "repeat: the same command has changed something again");
+    if (oracle.violation().empty()) transcript.resize(length);
+  }
+  if (oracle.MissingDocuments() > 0 && site.cluster.HasManager() && !drover.IsWorking())
+    Run("drover status", nullptr);
+  return last_result;
+}
+
+void Owner::CarryOut(const std::string& instruction) {
+  transcript += "\n$ " + instruction + "\n";
+  const auto lock = VirtualTime::Get().Lock();
+  simulation::SimCluster& cluster = site.cluster;
+  if (instruction.starts_with("docker")) {
+    for (SimHost& host : site.hosts) {
+      if (absl::StrContains(instruction, host.name())) host.StartByHand();
+    }
+  } else if (!cluster.HasManager()) {
+    transcript += "the cluster does not answer\n";
+  } else if (instruction.starts_with("PUT _cluster/settings")) {
+    std::istringstream text(instruction.substr(instruction.find('{')));
+    nlohmann::json body;
+    text >> body;
+    for (const auto& [name, value] : body.at("persistent").items())
+      cluster.Put(
+          {{name, value.is_null() ? std::nullopt : std::optional(value.get<std::string>())}});
+  } else if (instruction.starts_with("DELETE _cluster/voting_config_exclusions")) {
+    cluster.ClearExclusions();
+  } else {
+    cluster.running_policies.merge(cluster.stopped_policies);
+  }
+}
+
+void Owner::Follow(const std::string& printed, const std::function<bool()>& during) {
+  // The first would accept a loss unread, and the others need what this installation lacks.
+  if (StartsWithAny(printed, {"drover dismiss", "drover token", "drover snapshot"})) return;
+  if (!printed.starts_with("drover ")) {
+    CarryOut(printed);
+    return drover.Pass(kBootTime);
+  }
+  std::string command = absl::StrReplaceAll(
+      printed, {{" IMAGE", " " + ImageOf(target_ + "-fixed")}, {" VERSION", " " + target_}});
+  const bool may_stop_all =
+      StartsWithAny(command, {"drover upgrade", "drover restart", "drover cluster adopt"});
+  if (may_stop_all && site.hosts.size() == 1 && !absl::StrContains(command, "--accept-downtime"))
+    command += " --accept-downtime";
+  // As in a terminal, where the owner confirms.
+  if (StartsWithAny(command, {"drover rollout resume", "drover rollout abort"}))
+    command += " --watch";
+  if (!IsDetour(command) && !absl::StrContains(command, " --yes")) command += " --yes";
+  const Result& result = Type(command, during);
+  oracle.Require(result.exit != 1, "printed: `" + printed + "` fails: " +
+                                       result.output.substr(0, result.output.find('\n')));
+  const std::vector<std::string> next = PrintedCommands(result.output);
+  oracle.Require(result.exit != 2 || next.empty() || next != std::vector{printed},
+                 "printed: the refusal of `" + printed + "` leads only to itself");
+}
+
+void Owner::Heal() {
+  for (SimHost& host : site.hosts) {
+    drover.hosts().SetReachable(host.name(), true);
+    std::erase_if(host.faulty_builds,
+                  [](const auto& build) { return !absl::StrContains(build.first, '-'); });
+  }
+  drover.Pass(kBootTime);
+}
+
+void Owner::Recover() {
+  transcript += "\n# The faults end.\n";
+  Heal();
+  drover.PassWhileWorking(1h);
+  std::vector<std::string> advice = {"drover status"};
+  std::set<std::string> tried;
+  for (int turn = 0; turn < kMostCommands && oracle.violation().empty(); ++turn) {
+    if (oracle.Trouble().empty()) return;
+    std::erase_if(advice,
+                  [&tried](const auto& one) { return IsDetour(one) || tried.contains(one); });
+    if (advice.empty()) break;
+    const std::string next = advice.front();
+    const size_t rollouts = drover.rollout_ids().size();
+    const bool was_open = drover.OpenRollout(site.name).has_value();
+    tried.insert(next);
+    Follow(next);
+    drover.PassWhileWorking(1h);
+    std::vector<std::string> printed = PrintedCommands(last_result.output);
+    if (oracle.HasChanged() || drover.rollout_ids().size() > rollouts ||
+        drover.OpenRollout(site.name).has_value() != was_open) {
+      std::erase_if(tried, [&next](const auto& one) { return one != next && AsksForAdvice(one); });
+      advice = {"drover status"};
+    }
+    advice.insert(advice.begin(), printed.begin(), printed.end());
+  }
+  oracle.Require(oracle.Trouble().empty(), "dead end: " + oracle.Trouble());
+}
+
+}  // namespace drover::commands

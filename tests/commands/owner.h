@@ -1,0 +1,48 @@
+// What the owner of the cluster `shop` types and does, with the oracle beside it.
+#ifndef DROVER_TESTS_COMMANDS_OWNER_H_
+#define DROVER_TESTS_COMMANDS_OWNER_H_
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "tests/commands/oracle.h"
+#include "tests/commands/sequence.h"
+
+namespace drover::commands {
+
+class Owner {
+ public:
+  explicit Owner(const Sequence& sequence);
+
+  // Runs a `drover` command line. `during` is that of Installation::Drover.
+  const Result& Type(const std::string& command, const std::function<bool()>& during = nullptr);
+  // Runs or carries out a command that Drover has printed.
+  void Follow(const std::string& printed, const std::function<bool()>& during = nullptr);
+  // Ends the faults that are not in a build.
+  void Heal();
+  // After the last step: follows Drover's advice until the cluster serves.
+  void Recover();
+
+  Fleet fleet;
+  Site& site;
+  Installation drover;
+  Oracle oracle;
+  std::string transcript, last_command;
+  Result last_result;
+  int commands = 0;
+
+ private:
+  Result Run(const std::string& command, const std::function<bool()>& during);
+  void CarryOut(const std::string& instruction);
+
+  bool has_succeeded_ = false;                    // as the last command says
+  std::string target_ = simulation::kNewVersion;  // of the last upgrade
+};
+
+// By the name in a tag, or in the step `break`. No value for another name.
+std::optional<simulation::FaultyBuild> FaultNamed(const std::string& name);
+
+}  // namespace drover::commands
+
+#endif  // DROVER_TESTS_COMMANDS_OWNER_H_
