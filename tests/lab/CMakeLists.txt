@@ -54,7 +54,7 @@ drover_lab_script(lab_repair_causes lab-all repair_test.py ${PROJECT_BINARY_DIR}
 drover_lab_script(lab_safeguards lab safeguards_test.py ${PROJECT_BINARY_DIR}/bin OneNodeTest)
 drover_lab_script(lab_safeguards_return lab-all safeguards_test.py ${PROJECT_BINARY_DIR}/bin LongReturnTest)
 drover_lab_script(lab_safeguards_trial lab-all safeguards_test.py ${PROJECT_BINARY_DIR}/bin LongTrialTest)
-drover_lab_script(lab_health_hangs lab health_test.py ${PROJECT_BINARY_DIR}/bin HangTest)
+drover_lab_script(lab_health_hangs lab-all health_test.py ${PROJECT_BINARY_DIR}/bin HangTest)
 foreach(name exits restart_loop crashes_later killed_for_memory full_disk cannot_join unreachable
              owner_restarts_the_watched_node older_agents secured_under_load)
   drover_lab_script(lab_health_${name} lab-all health_test.py ${PROJECT_BINARY_DIR}/bin LongTest.test_${name})
@@ -75,6 +75,9 @@ foreach(name rollovers new_index_without_replicas another_build_by_hand)
 endforeach()
 # Three upgrades and rollbacks of a secured cluster.
 set_tests_properties(lab_changing_rollovers PROPERTIES TIMEOUT 3600)
+drover_lab_script(lab_model_cases lab-all model_test.py ${PROJECT_BINARY_DIR}/bin CasesTest)
+drover_lab_script(lab_model_contract lab-all model_test.py ${PROJECT_BINARY_DIR}/bin ContractTest)
+set_tests_properties(lab_model_cases PROPERTIES TIMEOUT 3600)
 drover_lab_script(lab_demo lab-all ../examples/demo_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_campaign_example lab-all ../examples/campaign_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_knn lab-all knn_test.py ${PROJECT_BINARY_DIR}/bin)
@@ -96,7 +99,7 @@ drover_lab_script(lab_versions_major lab-all versions_test.py ${PROJECT_BINARY_D
 # scenario_unit_test.py checks what these seeds cover.
 set(quick_scenarios 152 428 637)
 foreach(seed ${quick_scenarios})
-  drover_lab_script(lab_scenario_${seed} lab lab scenario run ${seed} --strict --bin ${PROJECT_BINARY_DIR}/bin)
+  drover_lab_script(lab_scenario_${seed} lab-all lab scenario run ${seed} --strict --bin ${PROJECT_BINARY_DIR}/bin)
 endforeach()
 foreach(name secured-tier-1 secured-tier-2 secured-tier-3 secured-tier-3-ten-times major-tier-3
              old-version-resume old-version-abort added-node-upgrade added-node-rollback added-node-canary-rollback
@@ -121,6 +124,10 @@ target_link_libraries(drover_lab_test PRIVATE drover_options drover_lab_fixture 
                       GTest::gtest_main)
 target_compile_definitions(drover_lab_test PRIVATE DROVER_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 add_dependencies(drover_lab_test drover drover-agent drover-controller)
+
+# What the lab and browser cases run.
+add_custom_target(lab_programs)
+add_dependencies(lab_programs drover_lab_test drover-web drover_bench_fleet drover_commands)
 
 # drover_lab_cases(LABEL SOURCE): adds a file to the program, and its cases to ctest. Suites and instantiations that are
 # called Long… always have the label lab-all.
@@ -176,9 +183,9 @@ drover_lab_cases(lab snapshot_trouble_test.cc)
 drover_lab_cases(lab-all restore_end_test.cc)
 drover_lab_cases(lab damage_test.cc)
 drover_lab_cases(lab own_hosts_test.cc)
-drover_lab_cases(lab fault_kill_test.cc)
+drover_lab_cases(lab-all fault_kill_test.cc)
 drover_lab_cases(lab-all fault_host_test.cc)
 drover_lab_cases(lab-all fault_prepare_test.cc)
-drover_lab_cases(lab fault_member_test.cc)
+drover_lab_cases(lab-all fault_member_test.cc)
 drover_lab_cases(lab fault_adopt_test.cc)
 drover_lab_cases(lab fault_clock_test.cc)

@@ -79,7 +79,9 @@ TEST_F(DeadEndTest, ARollbackKeepsEverythingAndCanBeReverted) {
   Expect(0, {"rollout", "rollback", id, "--plan"});
 }
 
-TEST_F(DeadEndTest, FollowsACorrectedEndpointAndLeavesAnotherClusterAlone) {
+class LongDeadEndTest : public DeadEndTest {};
+
+TEST_F(LongDeadEndTest, FollowsACorrectedEndpointAndLeavesAnotherClusterAlone) {
   ASSERT_NO_FATAL_FAILURE(BringOneNode());
   Expect(0, {"upgrade", name(), "--to", "2.19.1", "--strategy", "rolling", "--accept-downtime",
              "--yes", "--detach"});
@@ -117,8 +119,6 @@ TEST_F(DeadEndTest, FollowsACorrectedEndpointAndLeavesAnotherClusterAlone) {
   EXPECT_THAT(Call("GET", "/_cluster/settings").dump(), HasSubstr("replicas"));
   Expect(0, {"cluster", "remove", name(), "--yes"});
 }
-
-class LongDeadEndTest : public DeadEndTest {};
 
 TEST_F(LongDeadEndTest, AManualUpgradeIsFinished) {
   ASSERT_NO_FATAL_FAILURE(Bring("ends", "2.17.1", {"2.19.1"}, {"--style", "plain"}));

@@ -56,7 +56,7 @@ class TestScriptTest(unittest.TestCase):
     def test_a_planted_skip_fails_only_in_ci(self):
         self.plant("ByOutput", "unit", "echo SKIPPED")
         self.plant("ByStatus", "lab", "exit 77")
-        self.plant("OneOfASuite", "web", "seq 2000; echo 'OK (skipped=1)'")
+        self.plant("web_suite", "web", "seq 2000; echo 'OK (skipped=1)'")
         self.assertIn("ByOutput was skipped", self.expect(".ci/run", 1, "4 passed, 3 failed, 0 skipped"))
         self.expect("scripts/test", 0, "4 passed, 0 failed, 3 skipped")
 
@@ -90,22 +90,44 @@ class TestScriptTest(unittest.TestCase):
         self.expect("scripts/test --quick", 0, "3 passed, 0 failed, 0 skipped")
         self.assertNotRegex((self.root / "calls").read_text(), "lab|setup all")
 
-    def test_images_and_linters_run_during_the_build_and_end_before_the_tests(self):
+    def test_images_and_linters_run_during_the_builds_and_end_before_their_tests(self):
         # Each waits for the other side, so a sequence would time out.
-        self.append("scripts/build", f'[ "$2" != all ] || {{ {wait_for("linting")} && {wait_for("imaging")} && touch built; }}\n')
+        self.append("scripts/build", f'[ "$2" != lab_programs ] || {{ {wait_for("imaging")} && touch programs; }}\n')
+        self.append("scripts/build", f'[ "$2" != all ] || {{ {wait_for("linting")} && touch built; }}\n')
         self.append("scripts/lint", f"touch linting; {wait_for('built')}; touch linted\n")
-        self.append("tests/lab/lab", f'[ "$1" != images ] || {{ touch imaging; {wait_for("built")}; }}\n')
-        self.plant("After", "unit", "test -e ../../linted && grep -q 'lab down' ../../calls")
+        self.append("tests/lab/lab", f'[ "$1" != images ] || {{ touch imaging; {wait_for("programs")}; }}\n')
+        self.plant("AfterImages", "lab", "grep -q 'lab down' ../../calls")
+        self.plant("AfterLinters", "unit", "test -e ../../linted")
+        self.expect(".ci/run", 0, "6 passed, 0 failed, 0 skipped")
+
+    def test_the_test_programs_compile_beside_the_lab(self):
+        self.append("scripts/build", f'[ "$2" != all ] || {{ touch building; {wait_for("in-lab")}; }}\n')
+        self.plant("Case", "lab", f"{wait_for('../../building')} && touch ../../in-lab")
         self.expect(".ci/run", 0, "5 passed, 0 failed, 0 skipped")
+
+    def test_cases_build_only_the_programs_of_the_lab(self):
+        self.expect("scripts/test --cases lab.Passes", 0, "1 passed, 0 failed, 0 skipped")
+        self.assertEqual(re.findall("scripts/build.*", (self.root / "calls").read_text()), ["scripts/build release lab_programs"])
+
+    def test_changed_runs_the_modules_with_changes_and_the_commands(self):
+        changed = "controller/rollout/gate/a.cc agent/compose/b.h tests/unit/rollout/c.cc docs/d.md"
+        self.append("bin/git", f'[ "$1" != diff ] || printf "%s\\n" {changed}\n')
+        for module in ("rollout", "agent", "agent/compose", "store"):
+            self.append(f"tests/unit/{module}/CMakeLists.txt", "")
+            self.plant(module, "unit", "false" if module in ("agent", "store") else "true", f"release/tests/unit/{module}")
+        self.plant("Sequences", "commands", "true", "release/tests/commands")
+        self.expect("scripts/test --changed", 0, "3 passed, 0 failed, 0 skipped")
+        targets = "release drover_commands tests/unit/agent/compose/all tests/unit/rollout/all\n"
+        self.assertIn(targets, (self.root / "calls").read_text())
 
     def test_a_failure_beside_the_build_leaves_the_verdict_to_the_tests(self):
         self.append("scripts/lint", "exit 1\n")
         self.append("tests/lab/lab", '[ "$1" = check ]\n')
         self.expect(".ci/run", 0, "4 passed, 0 failed, 0 skipped")
 
-    def test_simulations_run_beside_the_lab_cases_and_count(self):
+    def test_simulations_run_beside_the_browser_cases_and_count(self):
         self.plant("Seeds", "simulation", f"touch simulating; {wait_for('in-lab')}; exit 1")
-        self.plant("Case", "lab", f"touch in-lab; {wait_for('simulating')}")
+        self.plant("web_case", "web", f"touch in-lab; {wait_for('simulating')}")
         self.assertIn("Seeds failed", self.expect(".ci/run", 1, "5 passed, 1 failed, 0 skipped"))
 
     def test_no_images_are_built_where_no_engine_can_run(self):
