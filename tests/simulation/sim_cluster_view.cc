@@ -173,7 +173,7 @@ rollout::ClusterObservation SimCluster::Observe() const {
         view.unassigned_reason = "ALLOCATION_FAILED";
         view.allocation_status = "deciders_no";
         view.retries_exhausted = true;
-        view.explanation = "failed to create index";
+        view.explanation = view.no_home = "failed to create index";
       }
       const bool missing = copy.state == ShardState::kUnassigned && !copy.primary;
       if (explains && missing) Explain(shard, &view);
