@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/model/version.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/full_stop.h"
@@ -17,6 +18,7 @@
 #include "controller/rollout/node/goals.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/phases/snapshotting.h"
+#include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/polling.h"
 #include "controller/rollout/rollback/restore_check.h"
@@ -138,6 +140,37 @@ RuleVerdict NoPauseWasAsked(const StopGate& gate) {
   return verdict::DoFirst{PauseForHolds};
 }
 
+// Of a node that is down, only a container that somebody else has made says something new.
+std::optional<Version> CurrentVersion(const StopGate& gate, int i) {
+  if (const NodeView* node = NodeOf(gate.e, i, gate.world.cluster.nodes))
+    return ParseVersion(node->version);
+  const PlannedMember& planned = gate.e.planned(i);
+  const ServiceView* service = gate.world.Service(planned.host, planned.project, planned.service);
+  if (service == nullptr || !service->container) return std::nullopt;
+  const std::string& image = service->container->image;
+  const auto tag = ParseVersionTag(image);
+  if (!tag || image == planned.from_image || image == planned.to_image) return std::nullopt;
+  return tag->version;
+}
+
+// Somebody else may have started a newer version, whose data the planned one cannot open.
+RuleVerdict NoNodeIsDowngraded(const StopGate& gate) {
+  const Engine& e = gate.e;
+  if (e.plan().undo || e.plan().spec.service || !e.plan().ChangesImages()) return verdict::Pass{};
+  for (const int i : gate.batch) {
+    const std::optional<Version> target = ParseVersion(e.plan().TargetOf(e.planned(i)));
+    const std::optional<Version> current = CurrentVersion(gate, i);
+    if (!target || !current || *current <= *target) continue;
+    return verdict::Pause{e.planned(i).name + " was started on " + current->ToString() + ", and " +
+                          target->ToString() +
+                          " cannot open its data, so it was not changed. To continue with that "
+                          "version: drover rollout abort " +
+                          e.r().id.str() + ", then drover upgrade " + e.plan().spec.name +
+                          " --to " + current->ToString()};
+  }
+  return verdict::Pass{};
+}
+
 // The agent would refuse the edit, but only after the stop.
 RuleVerdict FilesCanBeEdited(const StopGate& gate) {
   const Engine& e = gate.e;
@@ -167,6 +200,7 @@ constexpr GateRule kFirstRules[] = {
     {"shared hosts", HostsAreFree},
     {"images", ImagesArePulled},
     {"Compose files", NobodyElseDeploys, RecordRecreatedContainers},
+    {"versions", NoNodeIsDowngraded},
     {"Compose edits", FilesCanBeEdited},
     {"backup files and disk space", DataCanBeReplaced, RecordRunningNodes},
     {"evidence", nullptr, [](Engine& e, const StopGate& gate) { ApplyEvidence(e, gate.world); }},
