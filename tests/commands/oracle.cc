@@ -91,18 +91,24 @@ void Oracle::BeforeCommand() {
   was_working_ = drover_.IsWorking();
   started_at_ = Now();
   missing_before_ = MissingDocuments();
-  present_before_ = site_.cluster.HasManager() ? PresentDocuments() : std::set<Document>();
+  present_before_.clear();
+  if (site_.cluster.HasManager()) present_before_ = site_.cluster.Documents();
 }
 
 void Oracle::AcceptLoss(const std::string& rollout, const std::string& output) {
   const std::optional<AnnouncedLoss> loss = ReadLoss(output);
   if (!loss) return;
   const Time since = loss->since.value_or(rolled_back_at_.value_or(Time::max()));
-  uint64_t dropped = 0;
+  const auto is_lost = [&](Document document) {
+    return acknowledged_.contains(document) && acknowledged_.at(document) >= since;
+  };
   for (const auto& [document, at] : acknowledged_) {
-    if (at < since) continue;
-    given_up_.insert(document);
-    dropped += present_before_.count(document);
+    if (is_lost(document)) given_up_.insert(document);
+  }
+  uint64_t dropped = 0;
+  for (const auto& [index, documents] : present_before_) {
+    if (!absl::StrContains(loss->not_kept, "index " + index))
+      dropped += static_cast<uint64_t>(std::ranges::count_if(documents, is_lost));
   }
   lossy_rollout_ = rollout;
   // The plan of a revert does not promise a number.
@@ -120,7 +126,7 @@ void Oracle::OnStarted(const std::string& rollout, const std::string& command,
     rolled_back_at_ = started_at_;
 }
 
-void Oracle::CheckImages(const Goal& goal, bool must_serve) {
+void Oracle::CheckImages(const Goal& goal, const std::string& output, bool must_serve) {
   for (const SimHost& host : site_.hosts) {
     const std::string image = host.Container().image;
     const bool is_asked_for =
@@ -129,7 +135,8 @@ void Oracle::CheckImages(const Goal& goal, bool must_serve) {
     if (!must_serve) continue;
     Require(site_.Serves(host), "success: " + host.node() + " does not serve");
     // A backup starts the same container again, whatever the owner has written in its file.
-    Require(host.file_image() == image || goal.version.empty(),
+    const bool warns = absl::StrContains(output, "names " + TagOf(host.file_image()) + ", but");
+    Require(host.file_image() == image || goal.version.empty() || warns,
             "success: the file of " + host.node() + " names " + host.file_image());
   }
 }
@@ -145,7 +152,7 @@ bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
     goal = {OptionOf(command, "--to"), OptionOf(command, "--image")};
   if (ended.empty() || drover_.IsOpen(ended)) {
     // It has found nothing to do.
-    if (command.starts_with("drover upgrade ")) CheckImages(goal, /*must_serve=*/false);
+    if (command.starts_with("drover upgrade ")) CheckImages(goal, output, /*must_serve=*/false);
     return false;
   }
   if (const auto version = VersionAfter(output, "Upgraded to ")) {
@@ -160,7 +167,7 @@ bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
              !absl::StrContains(output, "\nBacked up")) {
     return false;
   }
-  CheckImages(goal, /*must_serve=*/true);
+  CheckImages(goal, output, /*must_serve=*/true);
   // A restart does not bring back what was missing before it.
   Require(MissingDocuments() <= (goal.version.empty() ? missing_before_ : 0),
           "loss: " + std::to_string(MissingDocuments()) + " documents are missing after a success");

@@ -42,7 +42,7 @@ class Oracle {
   void OnStarted(const std::string& rollout, const std::string& command, const Result& result);
   void AcceptLoss(const std::string& rollout, const std::string& output);
   bool CheckSuccess(const std::string& command, const Result& result);
-  void CheckImages(const Goal& goal, bool must_serve);
+  void CheckImages(const Goal& goal, const std::string& output, bool must_serve);
 
   const Site& site_;
   Installation& drover_;
@@ -60,7 +60,7 @@ class Oracle {
   size_t rollouts_before_ = 0, missing_before_ = 0;
   Time started_at_;
   bool was_working_ = false;
-  std::set<Document> present_before_;
+  std::map<std::string, std::vector<Document>> present_before_;  // by index
 };
 
 }  // namespace drover::commands

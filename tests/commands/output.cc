@@ -29,7 +29,7 @@ std::string DroverCommand(const std::vector<std::string>& words) {
   const size_t names = words.size() > 1 && kGroups.contains(words[1]) ? 3 : 2;
   std::string command;
   for (size_t i = 0; i < words.size(); ++i) {
-    const std::string word = words[i].substr(0, words[i].find_last_not_of(".,;:)") + 1);
+    const std::string word = words[i].substr(0, words[i].find_last_not_of(".,;:)`") + 1);
     if (i >= names && !IsArgument(word)) break;
     command += (i == 0 ? "" : " ") + word;
     if (word != words[i]) break;
@@ -93,6 +93,7 @@ std::optional<AnnouncedLoss> ReadLoss(const std::string& output) {
   loss.count = NumberBefore(row, "document");
   if (!loss.count) loss.count = NumberBefore(row, "operation");
   loss.is_uncounted = absl::StrContains(row, "could not");
+  loss.not_kept = TextAfter(row, "not kept: ").value_or("");
   return loss;
 }
 

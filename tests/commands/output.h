@@ -25,6 +25,7 @@ struct AnnouncedLoss {
   std::optional<Time> since = std::nullopt;  // no value: since the rollback that is reverted
   std::optional<uint64_t> count = std::nullopt;
   bool is_uncounted = false;  // it says so
+  std::string not_kept = {};  // the objects that it names
 };
 // No value if the output has no such plan, or if that loses nothing.
 std::optional<AnnouncedLoss> ReadLoss(const std::string& output);

@@ -25,6 +25,7 @@
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
@@ -151,6 +152,16 @@ void AddFilesToCommit(Engine& e) {
                           ": otherwise Git may bring back the previous image");
 }
 
+void AddFileDowngrades(Engine& e, const World& world) {
+  for (const MemberSpec& node : FindFileDowngrades(e.plan().spec, world)) {
+    const ProjectView* project = world.Project(node.host, node.project);
+    const ServiceView* service = world.Service(node.host, node.project, node.service);
+    if (project == nullptr || service == nullptr || !service->container) continue;
+    e.r().outcome.push_back("on " + node.host + ", " + DescribeFileDowngrade(*project, *service) +
+                            "; change the image back to " + service->container->image);
+  }
+}
+
 void AddMembershipChanges(Engine& e, const World& world) {
   const MembershipChanges& changes = e.r().membership;
   if (!changes.removed_nodes.empty()) {
@@ -198,6 +209,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   AddMembershipChanges(e, world);
   AddBackupsInVolumes(e);
   AddFilesToCommit(e);
+  AddFileDowngrades(e, world);
   e.steps().report(e, world);
   e.r().outcome.insert(e.r().outcome.end(), repository.begin(), repository.end());
 }
