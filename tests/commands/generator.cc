@@ -22,7 +22,10 @@ class Generator {
     const auto length = static_cast<size_t>(random_.Below(8)) + 5;
     if (random_.Chance(95)) Upgrade();
     if (random_.Chance(40)) Add("write " + Number(9));
-    Choose({{35, [this] { RollBack(); }}, {25, [this] { Adopt(); }}, {40, [] {}}});
+    Choose({{30, [this] { RollBack(); }},
+            {12, [this] { RollBackTwice(); }},
+            {25, [this] { Adopt(); }},
+            {33, [] {}}});
     while (sequence_.steps.size() < length) AnyStep();
     return std::move(sequence_);
   }
@@ -97,6 +100,15 @@ class Generator {
     random_.Chance(12) ? Add(command + " --plan") : AddRollout(command + " --yes", 45);
   }
 
+  // The previous version fails too.
+  void RollBackTwice() {
+    Add("break " + Node() + " 2.19.1 exits");
+    RollBack();
+    Add("heal");
+    if (random_.Chance(50)) Add("start " + Node());
+    Add("drover rollback shop --yes");
+  }
+
   // The way on from a faulty build.
   void Adopt() {
     if (sequence_.nodes == 1 && random_.Chance(70)) return Upgrade();
@@ -109,7 +121,7 @@ class Generator {
             {2, [this] { Add("start " + Node()); }},
             {3,
              [this] {
-               Add("up " + Node() + " " + OneOf({"2.19.1", "2.19.4", "2.19.4-fixed"}));
+               Add("up " + Node() + " " + OneOf({"2.19.1", "2.19.4", "2.19.4-fixed", "2.19.5"}));
              }},
             {1, [this] { Add("edit " + Node() + " 2.19.1"); }},
             {2, [this] { Add("create index-" + Number(3)); }},

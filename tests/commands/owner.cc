@@ -42,6 +42,10 @@ bool StartsWithAny(const std::string& text, std::initializer_list<const char*> b
                              [&text](const char* one) { return text.starts_with(one); });
 }
 
+bool IsRequest(const std::string& printed) {
+  return StartsWithAny(printed, {"PUT ", "POST ", "DELETE "});
+}
+
 // These lead to no fix. To dismiss a problem is to accept it.
 bool IsDetour(const std::string& command) {
   return StartsWithAny(command,
@@ -83,6 +87,10 @@ const Result& Owner::Type(const std::string& command, const std::function<bool()
   last_command = command;
   if (const std::string version = OptionOf(command, "--to"); !version.empty()) target_ = version;
   last_result = Run(command, during);
+  if (command.starts_with("drover rollout close")) {
+    std::ranges::copy_if(PrintedCommands(last_result.output), std::back_inserter(left_by_close_),
+                         [](const std::string& one) { return IsRequest(one); });
+  }
   if (has_succeeded_ && StartsWithAny(command, {"drover upgrade", "drover rollback"})) {
     const size_t length = transcript.size();
     Run(command, nullptr);
@@ -159,6 +167,9 @@ void Owner::Recover() {
   std::vector<std::string> advice = {"drover status"};
   std::set<std::string> tried;
   for (int turn = 0; turn < kMostCommands && oracle.violation().empty(); ++turn) {
+    if (site.cluster.HasManager()) {
+      for (const std::string& request : std::exchange(left_by_close_, {})) CarryOut(request);
+    }
     if (oracle.Trouble().empty()) return;
     std::erase_if(advice,
                   [&tried](const auto& one) { return IsDetour(one) || tried.contains(one); });
