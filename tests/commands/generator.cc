@@ -1,4 +1,6 @@
 // Draws a sequence without running it, so it has commands that must be refused too.
+#include <absl/strings/match.h>
+
 #include <functional>
 #include <initializer_list>
 #include <utility>
@@ -21,11 +23,16 @@ class Generator {
   Sequence Run() && {
     const auto length = static_cast<size_t>(random_.Below(8)) + 5;
     if (random_.Chance(95)) Upgrade();
+    const std::string first = sequence_.steps.empty() ? "" : sequence_.steps.front().line;
+    const bool is_faulty =
+        absl::StrContains(first, "--image") && !absl::StrContains(first, "fixed");
+    // Without a watch, the upgrade ends before the first crash.
+    if (absl::StrContains(first, "crashes") && random_.Chance(60)) sequence_.watch_seconds = 40;
     if (random_.Chance(40)) Add("write " + Number(9));
     Choose({{30, [this] { RollBack(); }},
-            {12, [this] { RollBackTwice(); }},
-            {25, [this] { Adopt(); }},
-            {33, [] {}}});
+            {is_faulty ? 5 : 25, [this] { RollBackTwice(); }},
+            {is_faulty ? 55 : 10, [this] { Adopt(); }},
+            {25, [] {}}});
     while (sequence_.steps.size() < length) AnyStep();
     return std::move(sequence_);
   }
@@ -102,10 +109,11 @@ class Generator {
 
   // The previous version fails too.
   void RollBackTwice() {
-    Add("break " + Node() + " 2.19.1 exits");
-    RollBack();
+    const std::string node = Node();
+    Add("break " + node + " 2.19.1 exits");
+    Add("drover rollback shop" + Maybe(50, " --tier 3") + " --yes");
     Add("heal");
-    if (random_.Chance(50)) Add("start " + Node());
+    if (random_.Chance(70)) Add("start " + node);
     Add("drover rollback shop --yes");
   }
 
