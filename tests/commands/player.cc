@@ -134,6 +134,9 @@ class Player {
       owner_.drover.RestartController();
     } else if (line == "heal") {
       owner_.Heal();
+    } else if (line == "delete snapshots") {
+      for (const rollout::SnapshotView& one : site_.cluster.Snapshots())
+        site_.cluster.DeleteSnapshot(one.repository, one.name, /*with_repository=*/false);
     } else if (verb == "wait") {
       if (words.size() > 1) owner_.drover.Pass(std::chrono::seconds(Number(words, 1)));
       owner_.drover.PassWhileWorking(10min);

@@ -146,6 +146,10 @@ void RecheckHosts(const Engine& e, const World& world, Rechecked* found) {
   }
 }
 
+std::string DescribeChange(const Finding& block) {
+  return "R1: changed since the start: " + block.evidence + "; " + block.remedy;
+}
+
 void RecordRecheck(Engine& e, const Finding& finding) {
   Replace(Judge(kRecheck, finding, {}), &e.r().checks);
 }
@@ -177,17 +181,29 @@ bool NeedsRecheckAfterAll(Engine& e, const World& world) {
 }
 
 void AskForRecheck(const Engine& e, ObserveWorld* look) {
+  const Plan& plan = e.plan();
+  const bool has_snapshot = !plan.undo && plan.ChangesVersion() && !plan.snapshot.empty();
+  // Before the first stop, a trial restore has just read it.
+  look->with_way_back =
+      has_snapshot && !plan.StopsAll() && HasStopped(e.r()) &&
+      std::ranges::all_of(e.Batch(), [&e](int i) { return IsUntouched(e.member(i)); });
   const CheckResult* found = FindCheck(e.r().checks, kRecheck.id);
   if (found == nullptr || found->verdict != Verdict::kNotChecked) return;
   for (const int i : e.Batch()) {
     if (!IsUntouched(e.r().members[static_cast<size_t>(i)]))
       return;  // nodes that are down come first
   }
-  const Plan& plan = e.plan();
   look->with_hosts = look->with_images = true;
   look->with_inventory = RenewsInventory(e);
-  look->with_way_back =
-      plan.undo ? plan.undo->tier == 3 : plan.ChangesVersion() && !plan.snapshot.empty();
+  look->with_way_back = plan.undo ? plan.undo->tier == 3 : has_snapshot;
+}
+
+RuleVerdict SnapshotStillExists(const StopGate& gate) {
+  Rechecked found;
+  RecheckSnapshot(gate.e, gate.world, &found);
+  if (!found.awaited.empty()) return verdict::Wait{.reasons = found.awaited, .for_recovery = false};
+  if (found.blocks.empty()) return verdict::Pass{};
+  return verdict::Pause{DescribeChange(BlockOf(found.blocks))};
 }
 
 std::vector<Problem> ConflictingSettings(const Engine& e, const ClusterObservation& cluster) {
@@ -222,8 +238,7 @@ bool RecheckHolds(Engine& e, const World& world) {
   if (!found.blocks.empty()) {
     const Finding block = BlockOf(found.blocks);
     RecordRecheck(e, block);
-    const std::string reason =
-        "R1: changed since the start: " + block.evidence + "; " + block.remedy;
+    const std::string reason = DescribeChange(block);
     if (e.plan().request.unattended && !e.plan().undo && !HasStopped(e.r())) {
       e.r().refused = Refused::kCheck;
       BeginRestore(e, Phase::kFailed, reason);

@@ -14,6 +14,7 @@ void RequireRecheck(Engine& e);
 void RequireRecheckIfLate(Engine& e);
 
 // If R1 is due, adds what it needs to the observation for the gate, which then has `with_images`.
+// Otherwise it adds only what SnapshotStillExists reads.
 void AskForRecheck(const Engine& e, ObserveWorld* look);
 
 // Runs R1 on that observation. True if the rollout has paused or waits because of it.
@@ -24,6 +25,9 @@ bool NeedsRecheckAfterAll(Engine& e, const World& world);
 
 // The settings of the rollout to which somebody else has given a value that it must not overwrite.
 std::vector<Problem> ConflictingSettings(const Engine& e, const ClusterObservation& cluster);
+
+// A rule of the stop gate: each further node on the new version makes the snapshot matter more.
+RuleVerdict SnapshotStillExists(const StopGate& gate);
 
 // A rule of the stop gate: an unattended rollout repeats the checks before every stop.
 RuleVerdict ContainersWereJustCompared(const StopGate& gate);

@@ -4,6 +4,7 @@
 #include <set>
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/majors.h"
+#include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/gate/repeated_checks.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/health/watching.h"
@@ -142,6 +143,7 @@ constexpr GateRule kRollingGate[] = {{"cluster", ClusterAnswers},
                                      {"started nodes", StartedNodesAreHealthy},
                                      {"elected cluster manager last", ElectedGoesLast},
                                      {"preflight checks", ChecksStillPass},
+                                     {"snapshot", SnapshotStillExists},
                                      {"shard copies and quorum", KeepsCopiesAndQuorum},
                                      {"last endpoint", AnotherEndpointAnswers},
                                      {"point of no return", NoReturnIsAccepted, AnnounceNoReturn}};
