@@ -53,7 +53,7 @@ std::string UnverifiedNodes(const Engine& e) {
 // Of a cluster that was filled from its snapshot: what did not come back, closed indexes too, whose
 // documents nobody counts.
 void AddMissing(Engine& e, const World& world) {
-  if (!world.way_back || !IsWhole(*world.way_back)) return;
+  if (!e.plan().undo || !world.way_back || !IsWhole(*world.way_back)) return;
   for (const std::string& name : world.way_back->indices) {
     const auto& indices = world.cluster.indices;
     const bool there = std::any_of(indices.begin(), indices.end(),

@@ -77,8 +77,11 @@ TEST(InventoryTest, AnIndexThatAClientDeletedIsNotMissing) {
   Harness h = InUse();
   h.world.cluster.indices.pop_back();
   h.world.contents.deleted_indices["archive"] = h.now();
-  EXPECT_THAT(OutcomeOf(h),
-              AllOf(HasSubstr("deleted by clients: index archive"), Not(HasSubstr("missing"))));
+  h.world.way_back = SnapshotView();
+  h.world.way_back->state = "SUCCESS";
+  h.world.way_back->indices = {"archive", "logs"};
+  EXPECT_THAT(OutcomeOf(h), AllOf(HasSubstr("deleted by clients: index archive"),
+                                  Not(HasSubstr("missing")), Not(HasSubstr("revert"))));
 }
 
 TEST(InventoryTest, TheDocumentsOfADeletedIndexAreNotCompared) {
