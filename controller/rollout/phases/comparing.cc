@@ -201,8 +201,12 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   if (before.empty()) before = e.plan().documents;
   const bool counted_before = !before.empty();
   std::vector<std::string> uncounted, lines;
-  std::erase_if(before,
-                [&](const auto& one) { return WasDeleted(e.r(), world, expected, one.first); });
+  uint64_t deleted = 0;
+  std::erase_if(before, [&](const auto& one) {
+    const bool was_deleted = WasDeleted(e.r(), world, expected, one.first);
+    if (was_deleted) deleted += one.second;
+    return was_deleted;
+  });
   const std::vector<std::string> red = RedIndexes(world.cluster);  // their counts are partial
   for (const IndexView& index : world.cluster.indices) {
     if (index.docs) now.emplace(index.name, *index.docs);
@@ -229,6 +233,8 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
       "documents: " + std::to_string(sum_before) + " before, " + std::to_string(sum_now) + " now";
   if (lines.empty()) SummarizeDocuments(e, now);
   lines.push_back(lines.empty() ? Routine(e, sums) : sums);
+  if (deleted > 0)
+    lines.push_back("documents in the indexes that clients deleted: " + std::to_string(deleted));
   return lines;
 }
 

@@ -91,6 +91,7 @@ TEST(InventoryTest, TheDocumentsOfADeletedIndexAreNotCompared) {
   h.world.contents.documents.erase("logs");
   h.world.contents.deleted_indices["logs"] = h.now();
   EXPECT_THAT(OutcomeOf(h), AllOf(HasSubstr("deleted by clients: index logs"),
+                                  HasSubstr("documents in the indexes that clients deleted: "),
                                   Not(HasSubstr("check whether clients"))));
 }
 
