@@ -105,6 +105,14 @@ TEST_F(RefillTest, ADataStreamComesBackAllAtOnce) {
   EXPECT_THAT(Planned().indices, IsEmpty());
 }
 
+TEST_F(RefillTest, AnIndexWithTheNameOfADataStreamIsNamed) {
+  snapshot.indices = {".ds-web-000004"};
+  snapshot.data_streams = {"web"};
+  order.rest = true;
+  Add("web", kYounger);
+  EXPECT_THAT(Refused(), HasSubstr("index web was created in the new cluster"));
+}
+
 TEST_F(RefillTest, ADataStreamThatAClientHasMadeIsNamed) {
   snapshot.indices = {".ds-web-000004", ".ds-web-000005"};
   snapshot.data_streams = {"web"};

@@ -261,6 +261,10 @@ StatusOr<Refill> PlanRefill(const RestoreSnapshot& order, const SnapshotView& sn
   std::vector<std::string> streams;
   for (const std::string& stream : snapshot.data_streams) {
     if (StreamMadeAnew(stream, refill.indices, snapshot, cluster)) streams.push_back(stream);
+    // Before the stream's template is restored, a write to its name creates a plain index.
+    const bool is_wanted = !BackingIndices(stream, refill.indices).empty();
+    if (is_wanted && std::ranges::count(cluster.indices, stream, &IndexView::name) > 0)
+      in_the_way.push_back(stream);
   }
   if (in_the_way.empty() && streams.empty()) return refill;
   const std::string both = in_the_way.empty() || streams.empty() ? "" : " and ";
