@@ -30,7 +30,7 @@ std::string DroverCommand(const std::vector<std::string>& words) {
   std::string command;
   for (size_t i = 0; i < words.size(); ++i) {
     const std::string word = words[i].substr(0, words[i].find_last_not_of(".,;:)`") + 1);
-    if (i >= names && !IsArgument(word)) break;
+    if (i >= names && (word.starts_with("(") || !IsArgument(word))) break;
     command += (i == 0 ? "" : " ") + word;
     if (word != words[i]) break;
   }
