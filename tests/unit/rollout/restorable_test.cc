@@ -130,8 +130,10 @@ TEST(WayBackTest, ThePlanAndTheOutcomeSayWhatWouldRefuseTheRollback) {
   EXPECT_THAT(closed.rollout().outcome, names_it);
 
   Harness deleted = UpgradeOf(Told(HealthyWorld()));
+  deleted.Ask(Request::kStart);
+  deleted.Run([&deleted] { return deleted.rollout().phase == Phase::kFinishing; });
   deleted.world.way_back.emplace();
-  RunToEnd(deleted);
+  deleted.Run();
   EXPECT_THAT(deleted.rollout().outcome, Contains(HasSubstr("is gone from repository backups")));
 }
 
