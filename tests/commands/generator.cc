@@ -114,6 +114,10 @@ class Generator {
     Add("drover rollback shop" + Maybe(50, " --tier 3") + " --yes");
     Add("heal");
     if (random_.Chance(70)) Add("start " + node);
+    if (random_.Chance(30)) {
+      Add("drover rollout close shop --yes");
+      Add("drover repair shop --yes");
+    }
     Add("drover rollback shop --yes");
   }
 

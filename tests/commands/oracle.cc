@@ -181,8 +181,9 @@ bool Oracle::AfterCommand(const std::string& command, const Result& result) {
       absl::StrContains(command, " --plan") || command.starts_with("drover plan");
   Require(was_working_ || !HasChanged() || (!IsRefusal(result.exit) && !only_plans),
           "refusal: it has changed the cluster or a host");
-  const bool says_all_is_well = absl::StrContains(result.output, "othing needs attention") ||
-                                absl::StrContains(result.output, "nothing to repair");
+  const auto says = [&result](const char* text) { return absl::StrContains(result.output, text); };
+  const bool says_all_is_well = says("othing needs attention") || says("nothing to repair") ||
+                                (says("nothing to undo") && site_.cluster.HasManager());
   Require(!says_all_is_well || drover_.IsWorking() || MissingDocuments() == 0,
           "status: it says that all is well, and documents are missing");
   return CheckSuccess(command, result);
