@@ -1,6 +1,5 @@
-#include <absl/strings/str_split.h>
-
 #include <algorithm>
+#include <sstream>
 #include <vector>
 
 #include "common/base/words.h"
@@ -76,8 +75,12 @@ std::string DescribeNodes(const Cluster& cluster, const Sample& sample) {
 }
 
 std::string NewestVersionIn(const Sample& sample) {
-  const std::vector<std::string> versions = absl::StrSplit(sample.version, ", ");
-  return std::ranges::max(versions, {}, [](const auto& one) { return rollout::ParseVersion(one); });
+  std::istringstream versions(sample.version);  // "2.19.1, 2.19.4"
+  std::string newest;
+  for (std::string one; std::getline(versions >> std::ws, one, ',');) {
+    if (rollout::ParseVersion(one) >= rollout::ParseVersion(newest)) newest = one;
+  }
+  return newest;
 }
 
 void AddFault(const State& state, const Cluster& cluster, const Sample& sample, ItemText text,

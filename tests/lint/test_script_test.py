@@ -110,7 +110,7 @@ class TestScriptTest(unittest.TestCase):
         self.assertEqual(re.findall("scripts/build.*", (self.root / "calls").read_text()), ["scripts/build release lab_programs"])
 
     def test_changed_runs_the_modules_with_changes_and_the_commands(self):
-        changed = "controller/rollout/gate/a.cc agent/compose/b.h tests/unit/rollout/c.cc docs/d.md"
+        changed = "controller/rollout/gate/a.cc agent/compose/b.h tests/unit/rollout/c.cc README.md"
         self.append("bin/git", f'[ "$1" != diff ] || printf "%s\\n" {changed}\n')
         for module in ("rollout", "agent", "agent/compose", "store"):
             self.append(f"tests/unit/{module}/CMakeLists.txt", "")
