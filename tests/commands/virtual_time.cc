@@ -136,9 +136,10 @@ void VirtualTime::Sleep(Millis time) {
 
 void VirtualTime::AddTimer(Executor* executor, Executor::Task task, Millis delay) {
   const auto lock = Lock();
-  schedule_.After(std::max(delay, timer_slack), [this, executor, task, term = term_] {
-    if (running_ && term == term_) Post(executor, task, Millis(0));
-  });
+  schedule_.After(std::max(delay, timer_slack),
+                  [this, executor, task = std::move(task), term = term_] {
+                    if (running_ && term == term_) Post(executor, task, Millis(0));
+                  });
 }
 
 }  // namespace drover::commands
