@@ -59,8 +59,8 @@ async def roll(stage: Any, cluster: Any, log: TextIO) -> None:
     while not cluster.restarted or time.time() < cluster.waits()["closed gate"] + cluster.seconds:
         await asyncio.sleep(1)
     shown = await drover(stage, log, "rollout", "ls", "--output", "json")
-    if "rule: running tasks" not in shown:
-        sys.exit(f"bench: the rollout does not wait at the gate: {json.dumps(json.loads(shown))[:2000]}")
+    if "may not stop yet: P42" not in shown:
+        sys.exit(f"bench: the rollout does not wait at the gate: {json.loads(shown)['rollouts'][0].get('wait')}")
 
 
 async def measure(directory: Path, seconds: int, log: TextIO) -> tuple[dict[str, float], float]:
