@@ -24,6 +24,8 @@ bool IsExpected(const std::string& violation) {
   // Nothing names the way from a faulty build to a fixed one, or back.
   return RE2::FullMatch(violation,
                         "dead end: os-. does not serve, on .*-(crashes|hangs|exits|rejected)") ||
+         // An ending offers a rollback that does not exist.
+         RE2::FullMatch(violation, "printed: `drover rollout rollback .* nothing to undo.*") ||
          // P29 recommends an abort that is under way.
          RE2::FullMatch(violation, "printed: `drover rollout abort .* on its way to ABORTED .*") ||
          // `status` recommends `repair` while a host is gone.
