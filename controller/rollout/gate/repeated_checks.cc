@@ -65,9 +65,7 @@ std::string DescribeBlock(const Engine& e, const Check& check,
          ")";
 }
 
-}  // namespace
-
-RuleVerdict ChecksStillPass(const StopGate& gate) {
+std::vector<std::string> FindBlocks(const StopGate& gate, bool only_of_copies) {
   const Engine& e = gate.e;
   const Plan& plan = e.plan();
   std::vector<MemberSpec> places;
@@ -84,13 +82,26 @@ RuleVerdict ChecksStillPass(const StopGate& gate) {
   }
   const PendingStop stop = PendingStopOf(gate, matches);
   const CheckInput input{plan.request, plan.spec, gate.world, matches, {}, &stop};
-  verdict::Wait wait{.reasons = {}, .for_recovery = false};
+  std::vector<std::string> blocks;
   for (const Check& check : AllChecks()) {
-    if (!IsRepeated(plan, check)) continue;
+    if (!IsRepeated(plan, check) || (only_of_copies && !check.of_copies)) continue;
     const std::vector<Problem> problems = NewProblems(plan, check, check.run(input));
-    if (!problems.empty()) wait.reasons.push_back(DescribeBlock(e, check, problems));
+    if (!problems.empty()) blocks.push_back(DescribeBlock(e, check, problems));
   }
-  if (!plan.undo) {
+  return blocks;
+}
+
+}  // namespace
+
+std::string WhyCopiesWouldBeLost(const StopGate& gate) {
+  const std::vector<std::string> blocks = FindBlocks(gate, /*only_of_copies=*/true);
+  return blocks.empty() ? "" : blocks.front();
+}
+
+RuleVerdict ChecksStillPass(const StopGate& gate) {
+  const Engine& e = gate.e;
+  verdict::Wait wait{.reasons = FindBlocks(gate, /*only_of_copies=*/false), .for_recovery = false};
+  if (!e.plan().undo) {
     for (const Problem& problem : ConflictingSettings(e, gate.world.cluster))
       wait.reasons.push_back(problem.what + "; " + problem.remedy);
   }

@@ -11,6 +11,9 @@ namespace drover::rollout {
 // somebody else has changed a setting that the rollout would overwrite.
 RuleVerdict ChecksStillPass(const StopGate& gate);
 
+// The same for the checks of shard copies alone; empty if they pass.
+std::string WhyCopiesWouldBeLost(const StopGate& gate);
+
 // A node is about to stop: records the tasks that run now, for the outcome.
 void RecordInterruptedTasks(Engine& e, const ClusterObservation& cluster);
 

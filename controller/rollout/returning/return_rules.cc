@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/model/version.h"
+#include "controller/rollout/gate/repeated_checks.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/returning/join_rules.h"
 #include "controller/rollout/rolling/rolling_steps.h"
@@ -98,7 +99,7 @@ std::string StopObstacle(const Engine& e, int i, const World& world) {
     if (k == i || e.member(k).node.stopped()) stopping.push_back(k);
   }
   const GateVerdict safe = MayStopNow(e, stopping, world.cluster);
-  return safe.holds ? "" : safe.reasons.front();
+  return safe.holds ? WhyCopiesWouldBeLost({e, {i}, world}) : safe.reasons.front();
 }
 
 // A restore makes the node forget its vote. That is harmless once a majority follows a cluster
