@@ -29,6 +29,10 @@ std::optional<Time> WhenPauseInterrupts(const Engine& e) {
   for (int i = 0; i < e.slots(); ++i) {
     const MemberState& m = e.member(i);
     if (!IsInProgress(m)) continue;
+    // Its return has stopped it, and no pause would start it. The waits of a return have limits.
+    if (m.return_step > ReturnStep::kStop && m.return_step < ReturnStep::kRestored &&
+        !e.Lost(e.planned(i).host))
+      return {};
     // A container that serves would get its previous image back.
     if (m.wait && m.wait->ends_when == WaitCondition{WaitKind::kServing, kSteadyWait}) return {};
     last_step = std::max(last_step, m.step_since);
