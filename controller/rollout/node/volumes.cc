@@ -27,6 +27,19 @@ std::string SizeOf(uint64_t bytes) {
                                : std::to_string(bytes / kKilo / kKilo) + " MiB";
 }
 
+// The nodes that were checked before the wait for an agent may have run during it.
+void CheckOtherBackupsAgain(Engine& e, int i) {
+  for (const int other : e.Batch()) {
+    MemberState& m = e.member(other);
+    const bool awaits_start = other != i && m.step == MemberStep::kUp && !e.Busy(other);
+    if (!awaits_start || !m.backup.taken() || m.backup.unchecked_since()) continue;
+    const std::optional<Time>& stopped = m.cells[static_cast<size_t>(Cell::kStop)].ended_at;
+    m.backup.Taken(m.backup.path(), std::max(stopped, e.r().backups.taken_at()));
+  }
+}
+
+}  // namespace
+
 void OrderVolume(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
   const std::string aside = RetainedName(e.r().id);
@@ -46,19 +59,6 @@ void OrderVolume(Engine& e, int i) {
     e.Order(i, "set-aside", SetAsideVolume{planned.service, planned.data_path, aside}, kCopyLimit);
   }
 }
-
-// The nodes that were checked before the wait for an agent may have run during it.
-void CheckOtherBackupsAgain(Engine& e, int i) {
-  for (const int other : e.Batch()) {
-    MemberState& m = e.member(other);
-    const bool awaits_start = other != i && m.step == MemberStep::kUp && !e.Busy(other);
-    if (!awaits_start || !m.backup.taken() || m.backup.unchecked_since()) continue;
-    const std::optional<Time>& stopped = m.cells[static_cast<size_t>(Cell::kStop)].ended_at;
-    m.backup.Taken(m.backup.path(), std::max(stopped, e.r().backups.taken_at()));
-  }
-}
-
-}  // namespace
 
 // Another node may have died since the gate: what this one holds may now be the last copy.
 void AdvanceVolume(Engine& e, int i) {

@@ -9,6 +9,8 @@ namespace drover::rollout {
 // What is done with the volume of a member that is down: a copy, or the change that a rollback
 // makes.
 void AdvanceVolume(Engine& e, int i);
+// The operation itself. An agent continues one that was interrupted.
+void OrderVolume(Engine& e, int i);
 // Whether a cold copy of the member's volume is still to be made. What the new image has opened is
 // no way back, and neither are the copies of the others then.
 bool OwesCopy(const Engine& e, int i);

@@ -10,6 +10,7 @@
 #include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/full_restart/inspect_nodes.h"
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/node/evidence.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/kept.h"
 #include "controller/rollout/node/volumes.h"
@@ -272,6 +273,8 @@ bool AnyAwaited(const Engine& e) {
 bool StartsAgain(const Engine& e, const MemberState& m) {
   if (!m.node.stopped() || m.restoring.awaited || !m.restoring.fate.empty()) return false;
   if (m.failure && m.failure->other_data) return false;
+  // A refusal changes nothing, also if an adoption has found the node down.
+  if (e.r().refused != Refused::kNone && !WasStoppedOnce(m)) return false;
   if (MixesVersions(e)) return false;
   if (e.plan().request.repair || (e.plan().undo && !m.NewImageRan())) return StartsAsFound(e, m);
   if (e.r().after_restore != Phase::kPaused) return true;
@@ -325,6 +328,11 @@ bool AdvanceStart(Engine& e, int i) {
   }
   if (!StartsAgain(e, e.member(i))) return false;
   if (IsHalfway(e.member(i))) {
+    // The other nodes serve, so this one can start once its data is moved, and recover from them.
+    if (!e.plan().StopsAll() && e.member(i).attempts++ == 0) {
+      OrderVolume(e, i);
+      return true;
+    }
     GiveUpOn(e, i,
              "was left as it is: its data may be partly moved to .drover-kept; drover rollout "
              "rollback " +
