@@ -50,22 +50,14 @@ std::optional<HealthyTime> PendingHealthyTime(const Engine& e) {
     const HealthyTime own{watch.serving_since.value_or(e.now()) + e.plan().min_healthy_time, i};
     NodeView node;
     node.roles = e.planned(i).roles;
-    if (node.HoldsData()) first = std::min(first.value_or(own), own);
+    // The roles of a node that was down when the plan was made are unknown.
+    if (node.HoldsData() || e.planned(i).node_id.empty())
+      first = std::min(first.value_or(own), own);
     if (watch.retried_at || (e.plan().request.unattended && e.r().phase == Phase::kFinishing))
       retried = std::max(retried.value_or(own), own);
   }
   const std::optional<HealthyTime> last = std::max(first, retried);
   return last && last->until > e.now() ? last : std::nullopt;
-}
-
-// The rollout does not undo what the owner has done to a container.
-std::string HowToStart(const PlannedMember& node, const NodeObservation& seen) {
-  const auto found = seen.reports->find(Place({node.host, node.project, node.service, ""}));
-  if (found == seen.reports->end()) return "";
-  const std::optional<ContainerView>& container = found->second;
-  if (!container || (!IsDown(*container) && container->state != "paused")) return "";
-  return " (run on " + node.host + ": docker " + (IsDown(*container) ? "start " : "unpause ") +
-         ShellWord(container->name) + ")";
 }
 
 // No value: the started nodes serve, and have for long enough.
@@ -76,9 +68,10 @@ std::optional<verdict::WaitUntil> HealthWait(const Engine& e, const NodeObservat
     const health::NodeHealth health = health::JudgeNode(facts);
     const Millis limit =
         health.state == health::State::kStarting ? facts.limit : e.rules().join_timeout;
-    return {{e.planned(i).name + ", which " + health.Text() + HowToStart(e.planned(i), seen),
-             WaitKind::kNodeAnswers, facts.waited < kWatchInterval ? kAskRetry : interval,
-             e.now() - facts.waited + limit}};
+    return {
+        {e.planned(i).name + ", which " + health.Text() + HowToStart(e.planned(i), *seen.reports),
+         WaitKind::kNodeAnswers, facts.waited < kWatchInterval ? kAskRetry : interval,
+         e.now() - facts.waited + limit}};
   }
   const std::optional<HealthyTime> pending = PendingHealthyTime(e);
   if (!pending) return std::nullopt;
@@ -124,6 +117,15 @@ bool HasAnswered(const Engine& e, const std::vector<int>& batch) {
 }
 
 }  // namespace
+
+std::string HowToStart(const PlannedMember& node, const ContainerReports& reports) {
+  const auto found = reports.find(Place({node.host, node.project, node.service, ""}));
+  if (found == reports.end()) return "";
+  const std::optional<ContainerView>& container = found->second;
+  if (!container || (!IsDown(*container) && container->state != "paused")) return "";
+  return " (run on " + node.host + ": docker " + (IsDown(*container) ? "start " : "unpause ") +
+         ShellWord(container->name) + ")";
+}
 
 bool WatchNodes(Engine& e, const NodeObservation& seen) {
   bool failed = false;

@@ -30,6 +30,10 @@ void RecordEndpoints(Engine& e, const StopGate& gate);
 // Adds to the outcome what was accepted, skipped or not checked.
 void ReportHealth(Engine& e, const World& world);
 
+// " (run on h1: docker start NAME)" if the owner has stopped or paused the node's container. A
+// running rollout does not undo that.
+std::string HowToStart(const PlannedMember& node, const ContainerReports& reports);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_HEALTH_WATCHING_H_

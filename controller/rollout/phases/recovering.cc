@@ -7,6 +7,7 @@
 
 #include "common/base/words.h"
 #include "controller/rollout/health/retrying.h"
+#include "controller/rollout/health/watching.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/polling.h"
@@ -246,7 +247,8 @@ void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& 
   for (int i : batch) {
     if (NodeOf(e, i, world.cluster.nodes) != nullptr) continue;
     verdict.holds = false;
-    verdict.reasons.insert(verdict.reasons.begin(), e.planned(i).name + " left the cluster again");
+    verdict.reasons.insert(verdict.reasons.begin(), e.planned(i).name + " left the cluster again" +
+                                                        HowToStart(e.planned(i), world.reports));
   }
   if (verdict.holds) {
     for (const std::string& why : verdict.explained) {
@@ -260,7 +262,9 @@ void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& 
     const std::string& name = e.planned(i).name;
     const bool of_batch = std::find(batch.begin(), batch.end(), i) != batch.end();
     if (of_batch || NodeOf(e, i, world.cluster.nodes) != nullptr) continue;
-    verdict.reasons.front() = name + " is not in the cluster; " + verdict.reasons.front();
+    verdict.reasons.front() = name + " is not in the cluster" +
+                              HowToStart(e.planned(i), world.reports) + "; " +
+                              verdict.reasons.front();
   }
   const std::string mark = RecoveryMark(world.cluster);
   if (BeginsCopiesAnew(e, mark, world.cluster)) return;
