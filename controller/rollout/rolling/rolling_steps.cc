@@ -2,6 +2,7 @@
 #include "controller/rollout/rolling/rolling_steps.h"
 #include <algorithm>
 #include <set>
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/majors.h"
 #include "controller/rollout/gate/recheck.h"
@@ -94,6 +95,28 @@ RuleVerdict ElectedGoesLast(const StopGate& gate) {
   return reorder;
 }
 
+// An old node cannot hold a replica of a primary on a new one. So a new node that gets another
+// image may have to wait until the next one is upgraded.
+std::optional<verdict::Reorder> AfterNextBatch(const StopGate& gate) {
+  const Engine& e = gate.e;
+  const ClusterObservation& cluster = gate.world.cluster;
+  const auto is_new = [&](int i) {
+    const NodeView* node = NodeOf(e, i, cluster.nodes);
+    return node != nullptr && ParseVersion(node->version) > LowestVersion(cluster);
+  };
+  const std::vector<int> left = BatchesLeft(e);
+  if (e.plan().undo || left.empty() || left.front() < e.r().batch || WaitsForAll(e, cluster) ||
+      !std::ranges::all_of(gate.batch, is_new) ||
+      !MayStopNow(e, MembersLeft(e, left.front()), cluster).holds)
+    return std::nullopt;
+  const std::string next = NamesOf(e, MembersLeft(e, left.front()));
+  return verdict::Reorder{.batch = left.front(),
+                          .text = NamesOf(e, gate.batch) +
+                                  " goes later, as no old node can hold its replicas; " + next +
+                                  " is next",
+                          .fields = {{"order", next}}};
+}
+
 RuleVerdict KeepsCopiesAndQuorum(const StopGate& gate) {
   const Engine& e = gate.e;
   const ClusterObservation& cluster = gate.world.cluster;
@@ -104,6 +127,7 @@ RuleVerdict KeepsCopiesAndQuorum(const StopGate& gate) {
       return verdict::Pass{some};
     }
   }
+  if (const auto later = safe.loses_quorum ? std::nullopt : AfterNextBatch(gate)) return *later;
   const bool only_quorum = safe.loses_quorum && safe.reasons.size() == 1;
   const std::string node =
       only_quorum ? VoteToMove(e, cluster, NodeIds(e, gate.batch, cluster)) : "";
