@@ -106,10 +106,14 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.reason = sample.version;
     if (!cluster.spec.service)
       text.command = "drover upgrade " + cluster.spec.name + " --to " + NewestVersionIn(sample);
+    if (!cluster.rollouts.empty() && cluster.rollouts.front().kind() == pb::ROLLOUT_KIND_UPGRADE &&
+        cluster.rollouts.front().state() != pb::ROLLOUT_STATE_SUCCEEDED &&
+        cluster.rollouts.front().to_version() == NewestVersionIn(sample))
+      text.next_steps = cluster.rollouts.front().next_steps();
     severity = pb::SEVERITY_WARNING;
   }
   if (!cluster.spec.service && sample.fault != pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS)
-    text.command = DiagnosisCommand(cluster);
+    AdviseOnCluster(state, cluster, &text);
   // The health of a service comes from the agents.
   const bool agents_pending =
       cluster.spec.service && sample.at - state.started_at < kReconnectGrace;
@@ -118,6 +122,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.reason = "rollout " + cluster.rollouts.front().id() + " planned a downtime of " +
                   FormatDuration(cluster.expected_downtime) + "; " + text.reason;
     text.command = "drover rollout show " + cluster.rollouts.front().id();
+    text.next_steps.Clear();
   }
   if ((!IsConfirmed(sample) && !overdue) || agents_pending) severity = pb::SEVERITY_UNKNOWN;
   AddItem(sample.fault, severity, text, sample.since, result).add_clusters(cluster.spec.name);
@@ -140,7 +145,7 @@ void AddUnlisted(const Cluster& cluster, const Sample& sample, Result* result) {
 void AddWriteBlocks(const Cluster& cluster, const Sample& sample, Result* result) {
   const std::string& name = cluster.spec.name;
   const ItemText text{"cluster " + name + " blocks", name + " refuses writes", sample.write_blocks,
-                      DiagnosisCommand(cluster)};
+                      "drover repair " + name + " --plan"};
   AddItem(pb::ATTENTION_KIND_CLUSTER_WRITES_BLOCKED, pb::SEVERITY_WARNING, text,
           sample.write_blocks_since, result)
       .add_clusters(name);
@@ -152,7 +157,7 @@ void AddFileDowngrade(const Cluster& cluster, const Sample& sample, Result* resu
   const std::string& name = cluster.spec.name;
   const ItemText text{"cluster " + name + " files",
                       name + " has an older version in its Compose file", cluster.file_downgrade,
-                      DiagnosisCommand(cluster)};
+                      "drover repair " + name + " --plan"};
   AddItem(pb::ATTENTION_KIND_CLUSTER_FILE_DOWNGRADE, pb::SEVERITY_WARNING, text, Time(), result)
       .add_clusters(name);
 }

@@ -24,6 +24,11 @@ pb::AttentionItem& AddItem(pb::AttentionKind kind, pb::Severity severity, const 
   item.set_reason(text.reason);
   item.set_command(text.command);
   if (text.purpose != pb::ACTION_PURPOSE_UNSPECIFIED) item.set_purpose(text.purpose);
+  *item.mutable_next_steps() = text.next_steps;
+  if (!text.next_steps.empty()) {
+    item.set_command(text.next_steps[0].command());
+    item.set_purpose(text.next_steps[0].purpose());
+  }
   if (since > Time()) *item.mutable_since() = ToTimestamp(since);
   return item;
 }

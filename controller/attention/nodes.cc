@@ -76,21 +76,19 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
       pb::ACTION_PURPOSE_READ_LOG};
   if (!node.health.root_cause().empty()) text.reason += "\n" + node.health.root_cause();
   if (Is(node, health::Cause::kDiskFull)) {
-    text.command = DiagnosisCommand(cluster);
+    text.command = "drover repair " + name + " --plan";
     text.purpose = pb::ACTION_PURPOSE_DIAGNOSE;
   }
   if (!WasRestartedAfterCrash(node) || ProgressOf(cluster, node) == nullptr) return text;
   const pb::Rollout& last = cluster.rollouts.front();
+  if (node.health.restarts() > 1 && last.has_ended_at())
+    text.reason += "\nIf its image is at fault: drover restart " + name + " --image IMAGE";
   if (last.kind() != pb::ROLLOUT_KIND_UPGRADE || last.state() != pb::ROLLOUT_STATE_SUCCEEDED)
     return text;
   const uint32_t crashes = node.health.restarts();
   text.summary = who + "has crashed " + Times(std::max(crashes, 1U)) + " since the upgrade to " +
                  last.to_version();
-  for (const pb::Action& action : last.actions()) {
-    if (action.kind() != pb::ACTION_KIND_ROLL_BACK) continue;
-    text.command = action.command();
-    text.purpose = pb::ACTION_PURPOSE_ROLL_BACK;
-  }
+  text.next_steps = last.next_steps();
   return text;
 }
 

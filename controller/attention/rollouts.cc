@@ -65,15 +65,17 @@ void AddPause(const pb::Rollout& rollout, Result* result) {
     predicate +=
         " in batch " + std::to_string(rollout.batch()) + " of " + std::to_string(rollout.batches());
   }
-  AddItem(kind, severity, TextOf(rollout, "", predicate, Joined(reasons, "; ")),
-          ToTime(rollout.wait().since()), result);
+  ItemText text = TextOf(rollout, "", predicate, Joined(reasons, "; "));
+  text.next_steps = rollout.next_steps();
+  AddItem(kind, severity, text, ToTime(rollout.wait().since()), result);
 }
 
 void AddFailure(const State& state, const Cluster& cluster, const pb::Rollout& rollout,
                 Result* result) {
   const bool refused = rollout.refusal() != pb::ERROR_REASON_UNSPECIFIED;
-  const ItemText text =
+  ItemText text =
       TextOf(rollout, "", refused ? "was refused and changed nothing" : "failed", rollout.reason());
+  text.next_steps = rollout.next_steps();
   if (state.closed.contains(text.subject)) return;
   // If it failed after its last node, the version proves nothing.
   const bool nodes_left = std::ranges::any_of(rollout.members(), [](const auto& node) {
@@ -204,12 +206,16 @@ void AddUnfinishedRestore(const State& state, const Cluster& cluster, Result* re
   if (!restore) return;
   const rollout::UnfinishedRestoreText text = rollout::TextOf(*restore);
   if (state.closed.contains(text.subject)) return;
-  auto& item = AddItem(
-      pb::ATTENTION_KIND_ROLLOUT_PROBLEM, pb::SEVERITY_CRITICAL,
-      {text.subject, cluster.spec.name + ": " + text.problem,
-       "rollback " + restore->rollback + " has replaced its data; " + text.choices, text.finish,
-       restore->has_ended ? pb::ACTION_PURPOSE_ROLL_BACK : pb::ACTION_PURPOSE_CONTINUE},
-      Time(), result);
+  ItemText shown{text.subject, cluster.spec.name + ": " + text.problem,
+                 "rollback " + restore->rollback + " has replaced its data", text.finish,
+                 restore->has_ended ? pb::ACTION_PURPOSE_ROLL_BACK : pb::ACTION_PURPOSE_CONTINUE};
+  for (const pb::Rollout& rollout : cluster.rollouts) {
+    if (rollout.id() == restore->rollback && !restore->has_ended)
+      shown.next_steps = rollout.next_steps();
+  }
+  if (shown.next_steps.empty()) shown.reason += "; " + text.choices;
+  auto& item =
+      AddItem(pb::ATTENTION_KIND_ROLLOUT_PROBLEM, pb::SEVERITY_CRITICAL, shown, Time(), result);
   item.add_clusters(cluster.spec.name);
   item.set_rollout_id(restore->rollback);
   if (restore->has_ended) AllowDismissal(text.subject, &item, result);
@@ -274,11 +280,26 @@ bool IsDown(const pb::MemberProgress& node) {
   return kDown.contains(node.state()) && !node.skipped();
 }
 
-std::string DiagnosisCommand(const Cluster& cluster) {
-  for (const pb::Rollout& rollout : cluster.rollouts) {
-    if (!rollout.has_ended_at()) return "drover rollout show " + rollout.id();
-  }
-  return "drover repair " + cluster.spec.name + " --plan";
+void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text) {
+  text->command = "drover repair " + cluster.spec.name;
+  // The item of that host says what to do.
+  const auto is_gone = [&cluster](const Host& host) {
+    return !host.connected &&
+           std::ranges::count(cluster.spec.members, host.name, &rollout::MemberSpec::host) > 0;
+  };
+  if (std::ranges::any_of(state.hosts, is_gone)) text->command.clear();
+  if (cluster.rollouts.empty() || text->command.empty()) return;
+  const pb::Rollout& last = cluster.rollouts.front();
+  const auto has_failed = [](const pb::MemberProgress& node) {
+    return node.failure().blames_container();
+  };
+  const auto is_stopped = [](const AilingNode& node) { return node.health.verdict() == "stopped"; };
+  const bool has_failure = std::ranges::any_of(last.members(), has_failed) &&
+                           last.state() != pb::ROLLOUT_STATE_SUCCEEDED &&
+                           !last.returned_to_service();
+  const bool was_stopped =
+      cluster.sample && std::ranges::any_of(cluster.sample->ailing, is_stopped);
+  if (has_failure || (!last.has_ended_at() && !was_stopped)) text->next_steps = last.next_steps();
 }
 
 void AddRolloutItems(const State& state, Result* result) {

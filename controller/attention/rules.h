@@ -32,6 +32,8 @@ bool IsRestartingNodes(const Cluster& cluster);
 struct ItemText {
   std::string subject, summary, reason, command;
   pb::ActionPurpose purpose = pb::ACTION_PURPOSE_UNSPECIFIED;  // of `command`
+  // If there are any, the first one takes the place of `command`.
+  google::protobuf::RepeatedPtrField<pb::Action> next_steps = {};
 };
 pb::AttentionItem& AddItem(pb::AttentionKind kind, pb::Severity severity, const ItemText& text,
                            Time since, Result* result);
@@ -43,8 +45,9 @@ std::optional<Time> LastStop(const pb::Rollout& rollout);
 bool DowntimeIsOverdue(const Cluster& cluster, Time now);
 // Whether the rollout has stopped the node, and not seen it return.
 bool IsDown(const pb::MemberProgress& node);
-// A repair is refused while a rollout is open.
-std::string DiagnosisCommand(const Cluster& cluster);
+// The command for a cluster whose nodes do not work: a next step of its open or unfinished rollout,
+// or else a repair.
+void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text);
 
 // "ROLLOUT_KIND_UPGRADE" → "upgrade": without the first two words, in lower case.
 std::string EnumWord(const std::string& name);

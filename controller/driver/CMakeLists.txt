@@ -2,7 +2,7 @@ drover_room(drover_driver
   SOURCES
     campaigns/campaign_driver.cc campaigns/campaign_views.cc campaigns/campaign_work.cc
     cluster_locks.cc clusters.cc
-    coordinator_plans.cc repair/coordinator_repair.cc repair/disk_advice.cc coordinator_undo.cc
+    coordinator_plans.cc repair/coordinator_repair.cc repair/disk_advice.cc coordinator_takeover.cc coordinator_undo.cc
     drains.cc
     event_intake.cc
     find_rollout.cc

@@ -13,6 +13,7 @@
 #include "controller/rollout/event.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/rollout.h"
+#include "controller/rollout/route/route.h"
 #include "controller/store/rollout_store.h"
 
 namespace drover::driver {
@@ -51,8 +52,13 @@ class Coordinator {
   virtual StatusOr<std::vector<rollout::CheckResult>> Check(
       const rollout::PlanRequest& request) = 0;
 
-  // Of `request` it reads the cluster, the waivers and the version of an upgrade that is to follow.
-  // The plan is saved.
+  // The next step to `goal`, for the operator `by`.
+  virtual StatusOr<rollout::Route> FindRoute(const rollout::PlanRequest& /*goal*/,
+                                             const std::string& /*by*/) {
+    return Unimplemented("this coordinator finds no routes");
+  }
+
+  // `request` has the fields of drover.control.v1.PlanRepairRequest. The plan is saved.
   virtual StatusOr<RepairReport> PlanRepair(const rollout::PlanRequest& /*request*/,
                                             bool /*diagnose_only*/, const std::string& /*by*/) {
     return Unimplemented("this coordinator plans no repairs");
@@ -80,16 +86,13 @@ class Coordinator {
   // Starting a plan whose rollout runs already returns that rollout.
   virtual StatusOr<rollout::Rollout> Start(const std::string& plan_id, const std::string& by,
                                            Refusal* refusal) = 0;
-  // Plans what undoes a rollout that is paused or has ended: `tier` as asked for, 0 the best that
-  // is open. Starting that plan ends the rollout. FAILED_PRECONDITION where there is nothing to
-  // undo or no such way back; says what can be done.
-  virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
-      const std::string& rollout_id, int tier, const std::string& by,
-      const std::vector<rollout::Waiver>& waivers) = 0;
-  // The same, with checks that block unless it loses nothing and changes only the image.
-  virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanUnattendedUndo(
-      const std::string& /*rollout_id*/, const std::string& /*by*/) {
-    return Unimplemented("this coordinator plans no unattended rollback");
+  // Plans the rollback of `wanted.undoes`, which is paused or has ended; without that, of the nodes
+  // that somebody else has upgraded. It also reads the cluster, the tier (0: the best), the
+  // waivers, the takeover, and whether it is unattended: then the checks block unless it loses
+  // nothing and changes only the image. FAILED_PRECONDITION if there is no such rollback.
+  virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanRollback(
+      const rollout::PlanRequest& /*wanted*/, const std::string& /*by*/) {
+    return Unimplemented("this coordinator plans no rollback");
   }
   // Plans the return to the state before a rollback that is paused or has ended.
   virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(

@@ -5,6 +5,7 @@
 #include "controller/driver/new_id.h"
 #include "controller/driver/targets.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/control.h"
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/safeguards.h"
@@ -45,6 +46,7 @@ StatusOr<rollout::World> LiveCoordinator::ObserveForPlan(const rollout::PlanRequ
   }
   DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(store_, request.cluster));
   for (const rollout::Rollout& rollout : open) {
+    if (rollout::Ends(request, rollout)) continue;
     world.other_rollout = rollout.id.str();
     const auto& drain = rollout.plan->request.drain;
     if (drain) world.other_drains = drain->host;
@@ -129,7 +131,9 @@ StatusOr<rollout::Plan> LiveCoordinator::DraftFor(const rollout::PlanRequest& wa
 
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::CreatePlan(
     const rollout::PlanRequest& request, const std::string& by) {
-  DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(request));
+  rollout::PlanRequest complete = request;
+  DROVER_RETURN_IF_ERROR(CompleteTakeover(&complete));
+  DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(complete));
   plan.created_by = by;
   DROVER_RETURN_IF_ERROR(store_.SavePlan(plan));
   return std::make_shared<const rollout::Plan>(std::move(plan));

@@ -1,4 +1,4 @@
-// Rollbacks: what undoes which rollout, and how one takes over from the other.
+// The plans of rollbacks and reverts.
 #include <algorithm>
 
 #include "controller/driver/find_rollout.h"
@@ -7,12 +7,11 @@
 #include "controller/rollout/control.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/node/evidence.h"
-#include "controller/rollout/phases/comparing.h"
-#include "controller/rollout/phases/preparing.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/snapshots/unfinished_restore.h"
 #include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/versions/releases.h"
+#include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/rollback/deleted_backups.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -58,18 +57,11 @@ ObserveOptions RollbackOptions(const rollout::PlanRequest& request,
           .returning = std::move(returning)};
 }
 
-// The start of a rollback ends the upgrade, earlier attempts to undo it, and a repair.
-bool IsEndedByRollback(const rollout::Rollout& rollout, const std::string& undone) {
-  const rollout::Plan& plan = *rollout.plan;
-  return rollout.id.str() == undone || (plan.undo && plan.undo->rollout == undone) ||
-         plan.request.repair;
-}
-
 std::string RolloutInTheWay(const std::vector<rollout::Rollout>& rollouts,
-                            const RolloutId& undone) {
+                            const rollout::PlanRequest& request) {
   for (const rollout::Rollout& rollout : rollouts) {
     if (rollout::HasEnded(rollout.phase)) continue;
-    if (!IsEndedByRollback(rollout, undone.str()) ||
+    if (!rollout::Ends(request, rollout) ||
         !rollout::CanAsk(rollout, rollout::Request::kHandOver).ok())
       return rollout.id.str();
   }
@@ -91,6 +83,27 @@ std::set<std::string> FindDeletedBackups(WorldObserver& observer, const rollout:
     deleted.insert(later->id.str());
   }
   return deleted;
+}
+
+// Of a cluster without an upgrade in effect.
+StatusOr<rollout::RollbackChoice> ChooseWithoutUpgrade(const rollout::UpgradeHistory& history,
+                                                       const rollout::ClusterSpec& spec,
+                                                       const rollout::World& world) {
+  if (std::optional<rollout::Rollout> by_hand = rollout::UpgradeByHand(spec, world)) {
+    const auto request = rollout::UndoRequest(*by_hand, 1, world);
+    if (request.ok()) return rollout::RollbackChoice{*std::move(by_hand), 1, *request};
+    const std::string& newest = by_hand->plan->Target();
+    return FailedPrecondition("Drover did not upgrade the nodes that run " + newest +
+                              ", so it has no backup from before that, and they cannot be rebuilt "
+                              "from replicas: " +
+                              rollout::FindWayBack(*by_hand, &world.cluster, 1).because +
+                              ". To upgrade the other nodes: drover upgrade " + spec.name +
+                              " --to " + newest);
+  }
+  if (const rollout::Rollout* last = history.LastUpgrade())
+    return rollout::ChooseRollback(history, last->id.str(), 0, &world);
+  return FailedPrecondition("Drover has not upgraded " + spec.name +
+                            ", so there is nothing to roll back");
 }
 
 }  // namespace
@@ -128,40 +141,34 @@ Status LiveCoordinator::InspectBeforeAbort(const RolloutId& id) {
   return GetInspected(id.str()).status();
 }
 
-StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
-    const std::string& rollout_id, int tier, const std::string& by,
-    const std::vector<rollout::Waiver>& waivers) {
-  return PlanRollback(rollout_id, tier, by, waivers, /*unattended=*/false);
-}
-
-StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUnattendedUndo(
-    const std::string& rollout_id, const std::string& by) {
-  return PlanRollback(rollout_id, 0, by, {}, /*unattended=*/true);
-}
-
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
-    const std::string& rollout_id, int tier, const std::string& by,
-    const std::vector<rollout::Waiver>& waivers, bool unattended) {
-  DROVER_ASSIGN_OR_RETURN(const rollout::Rollout stored, Get(rollout_id));
-  const std::string& cluster = stored.plan->spec.name;
-  DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory upgrades, HistorySince(store_, stored));
+    const rollout::PlanRequest& wanted, const std::string& by) {
+  const std::string& cluster = wanted.cluster;
+  const std::string& id = wanted.undoes;
+  DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory upgrades,
+                          LoadHistory(store_, cluster, id, kEarlierRollouts));
   const std::vector<rollout::Rollout>& newest = upgrades.rollouts();
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
   const rollout::World seen =
       observer_.Observe(spec, {.repository = false, .reconnected = true, .operations = true});
-  const auto deleted = FindDeletedBackups(observer_, spec, upgrades, stored.id.str());
-  DROVER_RETURN_IF_ERROR(upgrades.CheckOrder(stored.id.str(), &seen, deleted));
-  rollout::Rollout undone = upgrades.WithLaterChanges(stored);
-  DROVER_ASSIGN_OR_RETURN(tier, rollout::TierAfterAttempts(undone, tier, newest));
-  DROVER_ASSIGN_OR_RETURN(rollout::PlanRequest request, rollout::UndoRequest(undone, tier, seen));
-  if (request.tier == 3) undone = upgrades.WithSnapshotInventory(undone);
-  rollout::TakeRepositoriesOfAttempts(newest, &undone);
-  DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &request));
-  request.unattended = unattended;
+  DROVER_ASSIGN_OR_RETURN(
+      rollout::RollbackChoice choice,
+      id.empty() ? ChooseWithoutUpgrade(upgrades, spec, seen)
+                 : rollout::ChooseRollback(upgrades, id, wanted.tier, &seen,
+                                           FindDeletedBackups(observer_, spec, upgrades, id)));
+  const rollout::Rollout& undone = choice.upgrade;
+  if (choice.tier == 0) return rollout::UndoRequest(undone, 0, seen).status();
+  if (id.empty() && wanted.tier > 1)
+    return FailedPrecondition("Drover did not upgrade these nodes, so it has no backup of them");
+  rollout::PlanRequest& request = choice.request;
+  DROVER_RETURN_IF_ERROR(SetRollbackWaivers(wanted.waivers, &request));
+  request.unattended = wanted.unattended;
+  request.takeover = wanted.takeover;
+  DROVER_RETURN_IF_ERROR(CompleteTakeover(&request));
   request.from_files = request.from_files || spec.external_files;
-  const auto later = upgrades.ChangesAfter(stored.id.str());
+  const auto later = upgrades.ChangesAfter(id);
   const auto release = rollout::ReleaseOf(later.empty() ? *undone.plan : *later.front()->plan);
-  if (release && undone.plan->ChangesVersion() && !spec.service && !spec.external_files) {
+  if (release && !id.empty() && undone.plan->ChangesVersion() && !spec.external_files) {
     request.target_notes.push_back(
         "afterwards, automatic upgrades and version ranges wait for a release newer than " +
         release->ToString());
@@ -176,17 +183,17 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   rollout::World world = observer_.Observe(spec, options);
   DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(undone, newest, world));
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> now, OpenRollouts(store_, cluster));
-  world.other_rollout = RolloutInTheWay(now, undone.id);
+  world.other_rollout = RolloutInTheWay(now, request);
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(cluster));
   DROVER_ASSIGN_OR_RETURN(
       rollout::Plan plan,
       rollout::MakeUndoPlan(PlanId(NewId()), request, undone, spec, world, history, newest));
   plan.created_by = by;
-  if (unattended)
+  if (wanted.unattended)
     plan.checks.insert(plan.checks.begin(), rollout::CheckNothingIsLost(plan, *plan.undo, world));
   rollout::AddUnattendedChecks(plan, world, &plan.checks);
   // As they were before the look, which takes its time: what goes on meanwhile makes it stale.
-  plan.undo->basis = rollout::BasisOf(stored, newest);
+  if (!id.empty()) plan.undo->basis = rollout::BasisOf(*upgrades.Find(id), newest);
   plan.undo->nothing_pending = rollout::LeftNothingPending(plan.undo->rollout, newest);
   DROVER_RETURN_IF_ERROR(store_.SavePlan(plan));
   return std::make_shared<const rollout::Plan>(std::move(plan));
@@ -210,7 +217,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
   options.count = rollback->plan->undo->tier == 3;
   rollout::World world = observer_.Observe(spec, options);
   DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(upgrade, newest, world));
-  world.other_rollout = RolloutInTheWay(newest, upgrade.id);
+  world.other_rollout = RolloutInTheWay(newest, plan.request);
   rollout::CompleteRevert(*rollback, world, &plan, newest);
   plan.created_by = by;
   plan.undo->basis = rollout::BasisOf(upgrade, newest);
@@ -221,6 +228,17 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
 
 // A plan may have been saved for long, and what it undoes has gone on since or was undone.
 Status LiveCoordinator::CheckStillFits(const rollout::Plan& plan, Refusal* refusal) {
+  if (const auto& takeover = plan.request.takeover) {
+    const rollout::Rollout* open = driver_->Find(RolloutId(takeover->rollout));
+    const auto is_known = [&](const auto& one) { return takeover->settings.contains(one.first); };
+    if (open != nullptr && (!std::ranges::all_of(open->cleanup.SettingsToRestore(), is_known) ||
+                            (rollout::AwaitsApproval(*open) && !plan.undo))) {
+      refusal->reason = RefusalReason::kStale;
+      return FailedPrecondition("the plan is stale: rollout " + takeover->rollout +
+                                " has continued since; run the command again");
+    }
+  }
+  if (!plan.undo || rollout::UndoesUpgradeByHand(plan)) return OkStatus();
   const RolloutId id(plan.undo->rollout);
   DROVER_ASSIGN_OR_RETURN(rollout::Rollout undone, store_.LoadRollout(id));
   if (const rollout::Rollout* active = driver_->Find(id)) undone = *active;
@@ -246,57 +264,6 @@ Status LiveCoordinator::CheckStillFits(const rollout::Plan& plan, Refusal* refus
       "the plan is stale: rollout " + id.str() +
       " has changed since this plan was created; plan again: drover rollout " +
       (plan.Reverts() ? "revert " + plan.undo->reverts : "rollback " + id.str()));
-}
-
-// A rollback that its checks refuse must leave the paused upgrade as it is.
-Status LiveCoordinator::CheckBeforeHandOver(const rollout::Plan& plan, Refusal* refusal) {
-  DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(store_, plan.spec.name));
-  const auto ends = [&plan](const auto& one) { return IsEndedByRollback(one, plan.undo->rollout); };
-  if (std::ranges::none_of(open, ends)) return OkStatus();
-  DROVER_RETURN_IF_ERROR(loop_.Call<Status>([&] { return CheckStillFits(plan, refusal); },
-                                            Unavailable("the controller is stopping")));
-  rollout::Rollout checking;
-  checking.plan = std::make_shared<const rollout::Plan>(plan);
-  checking.phase = rollout::Phase::kChecking;
-  ObserveOptions options = rollout::OptionsFor(rollout::ObservationForChecks(plan), checking);
-  options.reconnected = true;
-  const rollout::World world =
-      observer_.Observe(AppliedFile(plan.spec.name).value_or(plan.spec), options);
-  const std::vector<rollout::CheckResult> checks = rollout::RunUndoChecks(plan, world);
-  const auto block =
-      std::ranges::find(checks, rollout::Verdict::kBlock, &rollout::CheckResult::verdict);
-  if (block == checks.end()) return OkStatus();
-  const std::vector<std::string> lost = rollout::LostHosts(plan, world);
-  *refusal = {.reason = lost.empty() ? RefusalReason::kCheck : RefusalReason::kHostsUnreachable,
-              .checks = checks,
-              .changes = {},
-              .hosts = lost};
-  return FailedPrecondition(block->id + " " + block->title + ": " + block->evidence);
-}
-
-// A rollback first ends what it undoes: what that still owes is in the plan.
-Status LiveCoordinator::HandOver(const rollout::Plan& plan, const std::string& by) {
-  const std::string& undone = plan.undo->rollout;
-  for (const RolloutId& id : driver_->Active()) {
-    const rollout::Rollout* rollout = driver_->Find(id);
-    if (rollout->plan->spec.name != plan.spec.name || !IsEndedByRollback(*rollout, undone))
-      continue;
-    DROVER_RETURN_IF_ERROR(rollout::CanAsk(*rollout, rollout::Request::kHandOver));
-    DROVER_RETURN_IF_ERROR(Handle(id, rollout::Asked{rollout::Request::kHandOver, by,
-                                                     "rolled back by rollout " + plan.id.str()}));
-  }
-  return OkStatus();
-}
-
-Status LiveCoordinator::BeginOnLoop(const std::shared_ptr<const rollout::Plan>& plan,
-                                    const std::string& by, Refusal* refusal) {
-  if (fenced_) return FailedPrecondition("another controller has taken over; this one is stopping");
-  // What was begun before has handed over, and would look stale.
-  if (plan->undo && driver_->Find(RolloutId(plan->id.str())) == nullptr) {
-    DROVER_RETURN_IF_ERROR(CheckStillFits(*plan, refusal));
-    DROVER_RETURN_IF_ERROR(HandOver(*plan, by));
-  }
-  return driver_->Start(plan, by, clock_.Now());
 }
 
 }  // namespace drover::driver

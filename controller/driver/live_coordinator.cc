@@ -205,7 +205,7 @@ StatusOr<rollout::Rollout> LiveCoordinator::Start(const std::string& plan_id, co
   // One that was begun, and that a crash kept from its start, looks at that itself.
   if (!known.ok()) {
     DROVER_RETURN_IF_ERROR(MayStart(*plan, clock_.Now(), refusal, AppliedFile(plan->spec.name)));
-    const Status fits = plan->undo ? CheckBeforeHandOver(*plan, refusal) : OkStatus();
+    const Status fits = CheckBeforeHandOver(*plan, refusal);
     // If another caller has started this plan meanwhile, its changes are no reason to refuse.
     if (!fits.ok() && !store_.LoadRollout(id).ok()) return fits;
     *refusal = {};

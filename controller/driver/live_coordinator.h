@@ -70,11 +70,10 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   std::vector<std::string> RunningJobs();
   StatusOr<rollout::Rollout> Start(const std::string& plan_id, const std::string& by,
                                    Refusal* refusal) override;
-  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
-      const std::string& rollout_id, int tier, const std::string& by,
-      const std::vector<rollout::Waiver>& waivers) override;
-  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUnattendedUndo(const std::string& rollout_id,
-                                                                    const std::string& by) override;
+  StatusOr<rollout::Route> FindRoute(const rollout::PlanRequest& goal,
+                                     const std::string& by) override;
+  StatusOr<std::shared_ptr<const rollout::Plan>> PlanRollback(const rollout::PlanRequest& wanted,
+                                                              const std::string& by) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(
       const std::string& rollback_id, const std::string& by,
       const std::vector<rollout::Waiver>& waivers) override;
@@ -104,9 +103,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   std::string CommitProblem() const { return intake_.Problem(); }
 
  private:
-  StatusOr<std::shared_ptr<const rollout::Plan>> PlanRollback(
-      const std::string& rollout_id, int tier, const std::string& by,
-      const std::vector<rollout::Waiver>& waivers, bool unattended);
+  // Adds what the rollout that `request` ends has yet to restore, or forgets it if it has ended.
+  Status CompleteTakeover(rollout::PlanRequest* request);
   StatusOr<rollout::Plan> DraftFor(const rollout::PlanRequest& wanted,
                                    const rollout::ClusterSpec& spec, const rollout::World& nodes);
   // `nodes` is from WorldObserver::ObserveNodes, or empty.

@@ -52,7 +52,9 @@ class TargetLookup {
     if (!target) return ExactTarget{request_};
     if (!request_.image.empty()) {
       request_.image = WithRevision(request_.image, FirstHopOf(request_), /*is_named=*/true);
-      return ExactTarget{request_};
+      if (*target != running_.opensearch || !IsUniform()) return ExactTarget{request_};
+      request_.image = Filled(request_.image);
+      return FromImage(*target);
     }
     if (*target == running_.Tag() && !running_.prerelease && IsUniform()) return Reached();
     if (!rollout::IsVendorTag(running_, *target)) return InRunningForm();
@@ -266,18 +268,21 @@ class TargetLookup {
                               "OpenSearch version in it");
   }
 
-  StatusOr<ExactTarget> FromImage() {
+  StatusOr<ExactTarget> FromImage(const std::optional<rollout::Version>& named = std::nullopt) {
     if (request_.image.find(rollout::kVersionMark) != std::string::npos)
       return InvalidArgument("--image " + request_.image + " needs --to, to replace {version}");
     // Any other tag may have moved in the registry.
     const bool exact = rollout::ParseVersionTag(request_.image).has_value();
     if (exact && IsUniform() && AllRun(request_.image)) return Reached();
     if (!may_pull_) return ExactTarget{request_};
-    DROVER_ASSIGN_OR_RETURN(const rollout::Version version, ReadVersion());
+    // P32 compares a named version with the image.
+    DROVER_ASSIGN_OR_RETURN(const rollout::Version version, named ? *named : ReadVersion());
     request_.resolved = true;
     request_.follow_path = false;
     request_.to_version = version.ToString();
-    request_.target_notes.push_back(request_.image + " contains OpenSearch " + request_.to_version);
+    if (!named)
+      request_.target_notes.push_back(request_.image + " contains OpenSearch " +
+                                      request_.to_version);
     if (version == running_.opensearch && IsUniform()) {
       request_.kind = rollout::Kind::kRestart;
       // A full-cluster restart would have had more downtime.

@@ -302,12 +302,7 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
     world->restore_validation = opensearch::ValidateRefill(
         api, *world->way_back, options.way_back.stored, &world->rolled_over);
   }
-  const auto& nodes = world->cluster.nodes;
-  const bool mixed = options.inspection && !spec.snapshot.repository.empty() &&
-                     std::any_of(nodes.begin(), nodes.end(), [&nodes](const auto& node) {
-                       return node.version != nodes.front().version;
-                     });
-  if (options.request.adopt || mixed) FindAdoptable(spec, api, world);
+  if (options.request.adopt) FindAdoptable(spec, api, world);
   if (options.repository) ObserveRepository(spec, api, options.register_repository, world);
   if (options.snapshot_base && !spec.snapshot.repository.empty()) {
     world->snapshot_base =
@@ -391,10 +386,11 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
   if (options.hosts && options.request.repair) {
     world.projects = Ask(spec, options, world)->Wait();
     if (UpdateReports(&world)) world.projects = Ask(spec, options, world)->Wait();
-    if (MostNodesRun(spec, world)) {
-      ObserveCluster(spec, options, &world);
-    } else {
+    if (!MostNodesRun(spec, world)) {
       world.cluster_error = "too few of its nodes run";
+    } else if (const auto api = ObserveCluster(spec, options, &world);
+               api != nullptr && options.request.adopt && !spec.snapshot.repository.empty()) {
+      FindAdoptable(spec, *api, &world);
     }
     return world;
   }

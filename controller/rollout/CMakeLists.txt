@@ -168,6 +168,10 @@ drover_room(drover_rollout
     rollback/backup_retention.cc
     rollback/deleted_backups.cc
     gate/booting_node.cc
+    rollback/choice.cc
+    route/route.cc
+    route/same_goal.cc
+    route/situation.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
 # Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.

@@ -104,7 +104,7 @@ Status CanAnswer(const Rollout& rollout) {
 
 void SayAsked(Engine& e, const Asked& asked) {
   std::string text = asked.by + (asked.request == Request::kHandOver
-                                     ? " started a rollback or revert, which ends this rollout"
+                                     ? " started another rollout, which ends this one"
                                      : " asked to " + Name(asked.request));
   std::map<std::string, std::string> fields = {{"by", asked.by}, {"reason", asked.reason}};
   if (!asked.approved_by.empty()) {
@@ -157,6 +157,9 @@ Status CanRelease(const Rollout& rollout, const Asked& asked) {
     if (releases) return OkStatus();
     return FailedPrecondition("campaign " + asked.campaign + " has not paused rollout " + id);
   }
+  const bool withdraws = asked.request == Request::kResume && asked.skip.empty() &&
+                         PauseAsked(rollout) && HasHold(rollout, PauseCause::kOperator);
+  if (withdraws) return OkStatus();
   if (rollout.phase != Phase::kPaused && !WaitsForWhoIsDown(rollout)) {
     if (!rollout.holds.empty() && (rollout.phase != Phase::kRestoring || IsPausing(rollout))) {
       return FailedPrecondition("rollout " + id + " is about to pause; repeat this command when " +
@@ -232,6 +235,16 @@ void Resume(Engine& e) {
   if (MixesVersions(e)) e.r().backups.CountClosed();
   RequireRecheck(e);
   e.Enter(e.r().resume_phase);
+}
+
+bool Ends(const PlanRequest& request, const Rollout& open) {
+  const Plan& plan = *open.plan;
+  if (plan.spec.name != request.cluster) return false;
+  if (request.takeover && request.takeover->rollout == open.id.str()) return true;
+  // A rollback ends the upgrade, earlier attempts to undo it, and a repair.
+  return request.kind == Kind::kRollback &&
+         (open.id.str() == request.undoes || (plan.undo && plan.undo->rollout == request.undoes) ||
+          plan.request.repair);
 }
 
 bool IsPausing(const Rollout& rollout) {

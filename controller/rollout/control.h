@@ -14,6 +14,9 @@ Status CanAsk(const Rollout& rollout, Request request);
 // FAILED_PRECONDITION for one that is not in the present batch.
 Status CanAsk(const Rollout& rollout, const Asked& asked);
 
+// Whether the start of a plan with this request ends the open rollout.
+bool Ends(const PlanRequest& request, const Rollout& open);
+
 // Whether it puts back what it changed, to pause then.
 bool IsPausing(const Rollout& rollout);
 

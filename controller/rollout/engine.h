@@ -349,8 +349,6 @@ bool MarkLateExclusions(Engine& e, const ClusterObservation& cluster);
 void NoteWayBack(Engine& e, const World& world);
 
 // undoing.cc: how a rollback begins
-// What the undone rollout owes is owed by the rollback from its first moment.
-void TakeOverDebts(const Undo& undo, Rollout* rollout);
 // What is not in the cluster is down already, whoever stopped it.
 void NoteWhoIsDown(Engine& e, const World& world);
 // The cluster of the cold copies has the settings that the undone rollout had changed before the

@@ -359,6 +359,13 @@ struct Dispatch {
   }
 };
 
+void Inherit(const Takeover& earlier, PendingCleanup* cleanup) {
+  for (const auto& [name, before] : earlier.settings)
+    cleanup->Record({name, before, std::nullopt, true});
+  for (const std::string& node : earlier.exclusions) cleanup->Excludes(node);
+  if (!earlier.policies.empty()) cleanup->RecordPolicies(earlier.policies, true);
+}
+
 }  // namespace
 
 Rollout NewRollout(std::shared_ptr<const Plan> plan, Time now) {
@@ -368,7 +375,9 @@ Rollout NewRollout(std::shared_ptr<const Plan> plan, Time now) {
   rollout.companions.resize(plan->companions.size());
   rollout.checks = plan->checks;
   rollout.created_at = now;
-  if (plan->undo) TakeOverDebts(*plan->undo, &rollout);
+  if (const auto& undo = plan->undo)
+    Inherit({undo->rollout, undo->settings, undo->policies, undo->exclusions}, &rollout.cleanup);
+  if (plan->request.takeover) Inherit(*plan->request.takeover, &rollout.cleanup);
   rollout.plan = std::move(plan);
   return rollout;
 }

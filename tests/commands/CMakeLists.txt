@@ -8,8 +8,8 @@ set(post_keyed _ZN6drover8Executor9PostKeyedERKNSt7__cxx1112basic_stringIcSt11ch
 target_link_options(drover_installation INTERFACE LINKER:--wrap=${post} LINKER:--wrap=${post_keyed})
 target_compile_definitions(drover_installation PRIVATE DROVER_POST="${post}" DROVER_POST_KEYED="${post_keyed}")
 
-add_executable(drover_commands describe.cc generator.cc main.cc oracle.cc output.cc owner.cc player.cc sequence.cc)
-target_link_libraries(drover_commands PRIVATE drover_options drover_installation drover_shared_runtime drover::re2 CLI11::CLI11 ${DROVER_TCMALLOC})
+add_executable(drover_commands describe.cc generator.cc goals.cc main.cc oracle.cc output.cc owner.cc player.cc sequence.cc)
+target_link_libraries(drover_commands PRIVATE drover_options drover_installation drover_shared_runtime CLI11::CLI11 ${DROVER_TCMALLOC})
 
 file(GLOB cases CONFIGURE_DEPENDS cases/*.txt)
 foreach(path IN LISTS cases)

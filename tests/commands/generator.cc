@@ -34,6 +34,13 @@ class Generator {
             {is_faulty ? 55 : 10, [this] { Adopt(); }},
             {25, [] {}}});
     while (sequence_.steps.size() < length) AnyStep();
+    for (Step& step : sequence_.steps) {
+      const bool has_goal = step.line.starts_with("drover upgrade") ||
+                            step.line.starts_with("drover re") ||
+                            step.line.starts_with("drover rollback");
+      if (has_goal && step.line.ends_with("--yes")) step.line += Maybe(25, " --continue");
+    }
+    sequence_.goal = OneOf({"advice", "upgrade", "upgrade", "patch", "rollback", "rollback"});
     return std::move(sequence_);
   }
 

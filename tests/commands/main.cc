@@ -1,6 +1,4 @@
 // drover_commands: plays case files, or the sequences of a range of seeds.
-#include <re2/re2.h>
-
 #include <CLI/CLI.hpp>
 #include <chrono>
 #include <iostream>
@@ -16,22 +14,8 @@ struct Options {
   std::vector<std::string> files;
   std::string model_state, cluster_file;
   uint64_t seeds = 200, from = 1, failures = 1;
-  bool transcript = false, as_drawn = false, strict = false;
+  bool transcript = false, as_drawn = false;
 };
-
-// Known dead ends: no command takes a goal in these states yet.
-bool IsExpected(const std::string& violation) {
-  // Nothing names the way from a faulty build to a fixed one, or back.
-  return RE2::FullMatch(violation,
-                        "dead end: os-. does not serve, on .*-(crashes|hangs|exits|rejected)") ||
-         // An ending offers a rollback that does not exist.
-         RE2::FullMatch(violation, "printed: `drover rollout rollback .* nothing to undo.*") ||
-         // P29 recommends an abort that is under way.
-         RE2::FullMatch(violation, "printed: `drover rollout abort .* on its way to ABORTED .*") ||
-         // `status` recommends `repair` while a host is gone.
-         RE2::FullMatch(violation,
-                        "printed: `drover repair .*: the agent of host .* is not connected");
-}
 
 bool PlayFile(const std::string& path, const Options& options) {
   const StatusOr<std::string> text = ReadFile(path);
@@ -52,16 +36,14 @@ void Report(const Sequence& drawn, const Verdict& verdict, const Options& option
 
 bool PlaySeeds(const Options& options) {
   const auto began = std::chrono::steady_clock::now();
-  uint64_t played = 0, failed = 0, expected = 0;
+  uint64_t played = 0, failed = 0;
   int commands = 0, rollouts = 0;
   for (; played < options.seeds && failed < options.failures; ++played) {
     const Sequence sequence = GenerateSequence(options.from + played);
     const Verdict verdict = Play(sequence);
     commands += verdict.commands;
     rollouts += verdict.rollouts;
-    const bool is_expected = !options.strict && IsExpected(verdict.violation);
-    if (is_expected) ++expected;
-    if (verdict.violation.empty() || is_expected) {
+    if (verdict.violation.empty()) {
       if (options.transcript && options.seeds == 1) std::cout << verdict.transcript;
       continue;
     }
@@ -69,8 +51,8 @@ bool PlaySeeds(const Options& options) {
     Report(sequence, verdict, options);
   }
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
-  std::cout << played << " runs, " << failed << " failed, " << expected << " expected failures, "
-            << commands << " commands, " << rollouts << " rollouts, " << took.count() << " s\n";
+  std::cout << played << " runs, " << failed << " failed, " << commands << " commands, " << rollouts
+            << " rollouts, " << took.count() << " s\n";
   return failed == 0;
 }
 
@@ -83,7 +65,6 @@ int Main(int argc, char** argv) {
   app.add_option("--failures", options.failures, "Stop after this many (1)");
   app.add_flag("--transcript", options.transcript, "Print the commands and their output");
   app.add_flag("--as-drawn", options.as_drawn, "Do not shorten a sequence that fails");
-  app.add_flag("--strict", options.strict, "Report the expected failures too");
   app.add_option("--describe-model", options.model_state, "Print what Drover reads in this state");
   app.add_option("--describe-cluster", options.cluster_file, "The same of a real cluster's file");
   CLI11_PARSE(app, argc, argv);

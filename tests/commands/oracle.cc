@@ -81,7 +81,14 @@ std::string Oracle::Trouble() const {
   return has_settings ? "" : "the owner's settings are not restored";
 }
 
+std::string Oracle::NewestVersion() const {
+  std::string newest = newest_version_;
+  for (const SimHost& host : site_.hosts) newest = std::max(newest, host.Facts().version);
+  return newest;
+}
+
 void Oracle::BeforeCommand() {
+  newest_version_ = NewestVersion();
   changes_before_ = Changes();
   const std::vector<std::string>& ids = drover_.rollout_ids();
   rollouts_before_ = ids.size();
@@ -146,7 +153,9 @@ bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
   const std::vector<std::string>& ids = drover_.rollout_ids();
   const bool has_started = ids.size() > rollouts_before_;
   const std::string ended = has_started ? ids.back() : open_before_;
-  const std::string& output = result.output;
+  // A command may take several steps, and its last plan says what it has reached.
+  const size_t last_plan = result.output.rfind("\n  Checks ");
+  const std::string output = result.output.substr(last_plan == std::string::npos ? 0 : last_plan);
   Goal goal = goals_[ended];
   if (command.starts_with("drover upgrade ") && !has_started)
     goal = {OptionOf(command, "--to"), OptionOf(command, "--image")};
@@ -181,6 +190,13 @@ bool Oracle::AfterCommand(const std::string& command, const Result& result) {
       absl::StrContains(command, " --plan") || command.starts_with("drover plan");
   Require(was_working_ || !HasChanged() || (!IsRefusal(result.exit) && !only_plans),
           "refusal: it has changed the cluster or a host");
+  const bool is_script =
+      !absl::StrContains(command, " --continue") &&
+      (command.starts_with("drover upgrade") || command.starts_with("drover re"));
+  Require(!is_script || was_working_ || open_before_.empty() ||
+              (drover_.IsOpen(open_before_) && !HasChanged()),
+          "script: it has resumed or ended a paused rollout without --continue");
+  newest_version_ = NewestVersion();
   const auto says = [&result](const char* text) { return absl::StrContains(result.output, text); };
   const bool says_all_is_well = says("othing needs attention") || says("nothing to repair") ||
                                 (says("nothing to undo") && site_.cluster.HasManager());

@@ -31,6 +31,8 @@ class Oracle {
   [[nodiscard]] size_t MissingDocuments() const;
   // What keeps the cluster from serving all its data with the owner's settings; empty if nothing.
   [[nodiscard]] std::string Trouble() const;
+  // That has ever opened a node's data.
+  [[nodiscard]] std::string NewestVersion() const;
 
  private:
   struct Goal {
@@ -47,7 +49,7 @@ class Oracle {
   const Site& site_;
   Installation& drover_;
   const std::map<std::string, std::string> settings_;
-  std::string violation_;
+  std::string violation_, newest_version_;
 
   std::map<Document, Time> acknowledged_;
   std::set<Document> given_up_;         // by a plan that the owner has confirmed

@@ -16,6 +16,8 @@ using namespace std::chrono_literals;
 
 constexpr int kMostCommands = 10;
 constexpr Millis kBootTime = 15s;
+// No advice can know of a crash that is yet to come.
+constexpr Millis kCrashTime = 90s;
 
 Site& AddShop(Fleet& fleet, const Sequence& sequence) {
   Site& site =
@@ -44,6 +46,11 @@ bool StartsWithAny(const std::string& text, std::initializer_list<const char*> b
 
 bool IsRequest(const std::string& printed) {
   return StartsWithAny(printed, {"PUT ", "POST ", "DELETE "});
+}
+
+bool HasGoal(const std::string& command) {
+  return StartsWithAny(command,
+                       {"drover upgrade", "drover restart", "drover rollback", "drover repair"});
 }
 
 // These lead to no fix. To dismiss a problem is to accept it.
@@ -128,7 +135,9 @@ void Owner::CarryOut(const std::string& instruction) {
 
 void Owner::Follow(const std::string& printed, const std::function<bool()>& during) {
   // The first would accept a loss unread, and the others need what this installation lacks.
-  if (StartsWithAny(printed, {"drover dismiss", "drover token", "drover snapshot"})) return;
+  if (StartsWithAny(printed,
+                    {"drover dismiss", "drover token", "drover snapshot", "drover cluster apply"}))
+    return;
   if (!printed.starts_with("drover ")) {
     CarryOut(printed);
     return drover.Pass(kBootTime);
@@ -142,6 +151,9 @@ void Owner::Follow(const std::string& printed, const std::function<bool()>& duri
   // As in a terminal, where the owner confirms.
   if (StartsWithAny(command, {"drover rollout resume", "drover rollout abort"}))
     command += " --watch";
+  if (HasGoal(command) && !absl::StrContains(command, " --continue") &&
+      !absl::StrContains(command, " --plan"))
+    command += " --continue";
   if (!IsDetour(command) && !absl::StrContains(command, " --yes")) command += " --yes";
   const Result& result = Type(command, during);
   oracle.Require(result.exit != 1, "printed: `" + printed + "` fails: " +
@@ -160,16 +172,23 @@ void Owner::Heal() {
   drover.Pass(kBootTime);
 }
 
-void Owner::Recover() {
+void Owner::EndFaults() {
   transcript += "\n# The faults end.\n";
   Heal();
   drover.PassWhileWorking(1h);
+}
+
+void Owner::SendRequestsLeftByClose() {
+  if (!site.cluster.HasManager()) return;
+  for (const std::string& request : std::exchange(left_by_close_, {})) CarryOut(request);
+}
+
+void Owner::FollowAdvice() {
+  drover.Pass(kCrashTime);
   std::vector<std::string> advice = {"drover status"};
   std::set<std::string> tried;
   for (int turn = 0; turn < kMostCommands && oracle.violation().empty(); ++turn) {
-    if (site.cluster.HasManager()) {
-      for (const std::string& request : std::exchange(left_by_close_, {})) CarryOut(request);
-    }
+    SendRequestsLeftByClose();
     if (oracle.Trouble().empty()) return;
     std::erase_if(advice,
                   [&tried](const auto& one) { return IsDetour(one) || tried.contains(one); });
@@ -185,6 +204,7 @@ void Owner::Recover() {
         drover.OpenRollout(site.name).has_value() != was_open) {
       std::erase_if(tried, [&next](const auto& one) { return one != next && AsksForAdvice(one); });
       advice = {"drover status"};
+      drover.Pass(kCrashTime);
     }
     advice.insert(advice.begin(), printed.begin(), printed.end());
   }

@@ -21,8 +21,12 @@ class Owner {
   void Follow(const std::string& printed, const std::function<bool()>& during = nullptr);
   // Ends the faults that are not in a build.
   void Heal();
-  // After the last step: follows Drover's advice until the cluster serves.
-  void Recover();
+  // After the last step. Then waits until no rollout runs.
+  void EndFaults();
+  // `rollout close` has told the owner to send them.
+  void SendRequestsLeftByClose();
+  // Until the cluster serves.
+  void FollowAdvice();
 
   Fleet fleet;
   Site& site;

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "tests/commands/goals.h"
 #include "tests/commands/output.h"
 #include "tests/commands/owner.h"
 
@@ -30,7 +31,10 @@ class Player {
       oracle_.Require(is_known, "file: `" + step.line + "` is no step");
       for (const std::string& detail : step.details) Expect(detail);
     }
-    if (oracle_.violation().empty()) owner_.Recover();
+    if (oracle_.violation().empty()) {
+      owner_.EndFaults();
+      sequence_.goal == "advice" ? owner_.FollowAdvice() : ReachGoal(owner_, sequence_);
+    }
     return {oracle_.violation(), std::move(owner_.transcript), owner_.commands,
             static_cast<int>(owner_.drover.rollout_ids().size())};
   }

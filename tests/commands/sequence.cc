@@ -12,6 +12,10 @@ bool ReadOption(const std::string& option, Sequence* sequence) {
   if (name == "nodes") return absl::SimpleAtoi(value, &sequence->nodes) && sequence->nodes % 2 == 1;
   if (name == "repository") return absl::SimpleAtob(value, &sequence->has_repository);
   if (name == "watch") return absl::SimpleAtoi(value, &sequence->watch_seconds);
+  if (name == "goal") {
+    sequence->goal = value;
+    return value == "advice" || value == "upgrade" || value == "patch" || value == "rollback";
+  }
   if (name == "lab") return value == "yes";  // for tests/lab/model_test.py
   return name == "seed" && absl::SimpleAtoi(value, &sequence->seed);
 }
@@ -34,7 +38,7 @@ StatusOr<Sequence> ParseSequence(const std::string& text) {
       for (const std::string& option : SplitWords(line.substr(line.find(' ')))) {
         if (!ReadOption(option, &sequence))
           return InvalidArgument(
-              "`" + option + "`: expected nodes=1|3|5, repository=yes|no, watch=SECONDS or seed=N");
+              "`" + option + "`: expected nodes, repository, watch, goal or seed, as in README.md");
       }
     } else {
       sequence.steps.push_back({line});
@@ -47,7 +51,7 @@ StatusOr<Sequence> ParseSequence(const std::string& text) {
 std::string WriteSequence(const Sequence& sequence) {
   std::string text = "cluster nodes=" + std::to_string(sequence.nodes) +
                      " repository=" + (sequence.has_repository ? "yes" : "no") +
-                     " watch=" + std::to_string(sequence.watch_seconds) +
+                     " watch=" + std::to_string(sequence.watch_seconds) + " goal=" + sequence.goal +
                      " seed=" + std::to_string(sequence.seed) + "\n";
   for (const Step& step : sequence.steps) {
     text += step.line + "\n";

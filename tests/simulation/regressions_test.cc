@@ -289,6 +289,42 @@ TEST(Regression, AReturnDoesNotStopANodeAsItJoinsWithALastCopy) {
     NodeOutOfMemory host=2)");
 }
 
+TEST(Regression, AReturnDoesNotStopTheOnlyCopyOfANewIndex) {
+  ExpectNoViolation(R"(seed=8500002088 restart no_repository clients
+    CallsSlow at=32461 lasts=22631
+    NodeCrashesLater
+    NodeCrashesLater host=1
+    NodeCrashesLater host=2)");
+}
+
+TEST(Regression, APauseDoesNotInterruptAReturnThatHasStoppedANode) {
+  ExpectNoViolation(R"(seed=1123 members=5 max_unavailable=2 restart via_agents watches
+    CallsLate at=64094 lasts=17534
+    ControllerDiesAfterAction count=81
+    Pause at=47752
+    NodeCrashLoops host=4 at=60516
+    NodeOutOfMemory
+    NodeOutOfMemory host=1
+    NodeOutOfMemory host=2
+    NodeOutOfMemory host=3
+    NodeOutOfMemory host=4)");
+}
+
+TEST(Regression, AnAbortFinishesTheMoveOfANodesDataAndStartsIt) {
+  ExpectNoViolation(R"(seed=1039 undo=1 pause_after_first watches
+    Abort at=12619
+    HostReboots host=1 at=4231 lasts=20698
+    ControllerDiesAfterCommit count=104
+    ControllerDiesBeforeCommit count=19)");
+}
+
+TEST(Regression, NoRollbackIsOfferedIfTheNodeHasJoinedOnTheOldVersion) {
+  ExpectNoViolation(R"(seed=8500000744 clients
+    Abort at=47686
+    SecondController at=7441
+    NodeCrashLoops host=1 at=1757)");
+}
+
 TEST(Regression, ARevertThatBeginsDuringAnElectionKeepsTheSettings) {
   ExpectNoViolation(R"(seed=7300011655 undo=1 revert pause_after_first allocation_was_set
     ElectionMoves at=496)");

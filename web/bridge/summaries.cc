@@ -25,6 +25,7 @@ std::string_view SummaryOf(std::string_view method) {
       {"DiscoverClusters", "Generate cluster files from what the connected agents report"},
       {"DismissAttention", "Dismiss an item that needs attention, if it is dismissible"},
       {"DrainHost", "Stop every node on a host for maintenance, if its clusters can spare them"},
+      {"FindRoute", "Say which step leads to an upgrade, a restart, a rollback or a repair now"},
       {"GetAttention", "List what needs attention now, most severe first"},
       {"GetCaller", "Get the caller's name, role and permitted calls"},
       {"GetCampaign", "Get a campaign with its waves and clusters"},

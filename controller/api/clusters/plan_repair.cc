@@ -2,6 +2,7 @@
 #include "controller/api/clusters/cluster_service.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/volume_backup.h"
+#include "controller/api/rollouts/rollout_out.h"
 #include "controller/api/server/authorize.h"
 #include "controller/api/server/unary.h"
 #include "controller/driver/coordinator.h"
@@ -48,6 +49,16 @@ void AdviceToProto(const rollout::Advice& advice, pb::Advice* out) {
   out->set_command(advice.command);
 }
 
+rollout::Advice AdviceFor(const pb::Action& step) {
+  const pb::ActionPurpose purpose = step.purpose();
+  const std::string label = purpose == pb::ACTION_PURPOSE_ROLL_BACK ? "To go back"
+                            : purpose == pb::ACTION_PURPOSE_REVERT  ? "To undo the rollback"
+                            : purpose == pb::ACTION_PURPOSE_ABORT   ? "To end it here"
+                            : purpose == pb::ACTION_PURPOSE_WATCH   ? "To follow it"
+                                                                    : "To go on";
+  return {label + (step.has_cost() ? " (it " + step.cost() + "):" : ":"), step.command()};
+}
+
 void RepairToProto(const driver::RepairReport& report, pb::PlanRepairResponse* out) {
   for (const rollout::DiagnosedNode& node : report.nodes) {
     if (node.down) DiagnosisToProto(node, out->add_nodes());
@@ -86,6 +97,9 @@ Handler ClusterService::PlanRepair() {
         rollout::PlanRequest request;
         request.cluster = question.cluster();
         request.to_version = question.to_version();
+        request.image = question.image();
+        request.members.assign(question.members().begin(), question.members().end());
+        if (!question.ends().empty()) request.takeover = rollout::Takeover{question.ends()};
         request.waivers = WaiversOf(question, caller.name);
         if (question.has_restored()) request.restored = ReadBackupContents(question.restored());
         const Status may = request.waivers.empty() && !request.restored
@@ -94,8 +108,11 @@ Handler ClusterService::PlanRepair() {
         if (!may.ok()) return rpc::ToGrpc(may);
         const auto report =
             parts_.coordinator->PlanRepair(request, question.diagnose_only(), caller.name);
-        if (report.ok()) RepairToProto(*report, answer);
-        return rpc::ToGrpc(report.status());
+        if (!report.ok()) return rpc::ToGrpc(report.status());
+        RepairToProto(*report, answer);
+        for (const pb::Action& step : NextStepsOf(parts_, caller, report->next_steps_of))
+          AdviceToProto(AdviceFor(step), answer->add_advice());
+        return grpc::Status(grpc::Status::OK);
       });
 }
 

@@ -13,9 +13,9 @@
 #include "controller/rollout/holds.h"
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/returning/return_to_service.h"
+#include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
-#include "controller/rollout/rollback/undo_basis.h"
 #include "controller/rollout/rolling/skipping.h"
 
 namespace drover::api {
@@ -113,40 +113,31 @@ class Offer {
   }
 
   // A repair that kept the version can be rolled back too, but only `drover repair` advises that.
-  bool CanRollBack() const {
-    return rollout_.plan->ChangesVersion() && HasRollback(rollout_) && HasAgents() &&
-           (history_ == nullptr || history_->CheckOrder(id_).ok());
-  }
+  bool CanRollBack() const { return rollout_.plan->ChangesVersion() && Choose(id_).has_value(); }
 
   void RollBack() {
-    Add(pb::ACTION_PURPOSE_ROLL_BACK,
-        "Rolls back to " + rollout_.plan->from_version +
-            "; shows what would be lost, and asks for confirmation.",
-        "drover rollout rollback " + id_,
-        CostOfRollback(rollout_, TierAfter(id_, ExpectedTier(rollout_))));
-    actions_.back().set_kind(pb::ACTION_KIND_ROLL_BACK);
+    RollBack("Rolls back to " + rollout_.plan->from_version +
+                 "; shows what would be lost, and asks for confirmation.",
+             id_, 0, pb::ACTION_KIND_ROLL_BACK);
   }
 
   // For a rollback that has left the cluster down between two versions.
   void RollBackToSnapshot() {
     const rollout::Plan& plan = *rollout_.plan;
-    if (!plan.undo || plan.snapshot.empty() || !MustGoOnOrBack(rollout_) || !HasAgents()) return;
-    const std::string& id = plan.undo->rollout;
-    if (const Rollout* upgrade = Known(id);
-        upgrade != nullptr &&
-        (!history_->CanRollBack(id) || FindWayBack(*upgrade, nullptr, 3).tier != 3))
-      return;
-    Add(pb::ACTION_PURPOSE_ROLL_BACK,
-        "Rolls back to the snapshot; it is restored into a new cluster.",
-        "drover rollout rollback " + id + " --tier 3", CostOfRollback(rollout_, 3));
-    actions_.back().set_kind(pb::ACTION_KIND_ROLL_BACK);
+    if (!plan.undo || plan.snapshot.empty() || !MustGoOnOrBack(rollout_)) return;
+    RollBack("Rolls back to the snapshot; it is restored into a new cluster.", plan.undo->rollout,
+             3, pb::ACTION_KIND_ROLL_BACK);
   }
 
-  // The tier is unknown, because this rollout has changed the cluster since that one observed it.
-  void RollBackEarlier(const std::string& text, const std::string& id) {
-    if (!HasAgents() || (Known(id) != nullptr && !history_->CanRollBack(id))) return;
-    Add(pb::ACTION_PURPOSE_ROLL_BACK, text, "drover rollout rollback " + id,
-        CostOfRollback(rollout_, TierAfter(id, std::nullopt)));
+  void RollBack(const std::string& text, const std::string& id, int wanted = 0,
+                pb::ActionKind kind = pb::ACTION_KIND_OTHER) {
+    const std::optional<int> tier = Choose(id, wanted);
+    if (!tier) return;
+    const Rollout* upgrade = Known(id);
+    Add(pb::ACTION_PURPOSE_ROLL_BACK, text,
+        "drover rollout rollback " + id + (wanted == 0 ? "" : " --tier " + std::to_string(wanted)),
+        CostOfRollback(upgrade == nullptr ? rollout_ : *upgrade, *tier));
+    actions_.back().set_kind(kind);
   }
 
   // When a repair cannot start the version that an upgrade has installed.
@@ -155,8 +146,14 @@ class Offer {
     // That rollback may be what has aborted the repair.
     if (id.empty() || CanRollBack() || (rollout_.phase == Phase::kAborted && Known(id) == nullptr))
       return;
-    RollBackEarlier(
-        "Rolls back the last upgrade; shows what would be lost, and asks for confirmation.", id);
+    // A failed operation, such as a start without a service that the node needs, is not the
+    // version's fault.
+    if (std::ranges::any_of(rollout_.members, [](const MemberState& node) {
+          return node.failure && node.failure->cause == health::Cause::kNone;
+        }))
+      return;
+    RollBack("Rolls back the last upgrade; shows what would be lost, and asks for confirmation.",
+             id);
   }
 
   // Whether a later rollout has upgraded all nodes.
@@ -174,12 +171,16 @@ class Offer {
     return history_ == nullptr ? nullptr : history_->Find(id);
   }
 
-  // `otherwise`, unless an earlier attempt to roll `id` back leaves no choice.
-  std::optional<int> TierAfter(const std::string& id, std::optional<int> otherwise) const {
-    const Rollout* upgrade = Known(id);
-    const int tier =
-        upgrade == nullptr ? 0 : TierAfterAttempts(*upgrade, 0, history_->rollouts()).value_or(0);
-    return tier == 0 ? otherwise : tier;
+  // The tier of the rollback, or 0 if only its plan can tell. No value if there is none.
+  std::optional<int> Choose(const std::string& id, int wanted = 0) const {
+    if (id != id_ && Known(id) == nullptr)
+      return HasAgents() ? std::optional(wanted) : std::nullopt;
+    const auto choice = Known(id) != nullptr
+                            ? ChooseRollback(*history_, id, wanted)
+                            : ChooseRollback(rollout::UpgradeHistory({rollout_}), id, wanted);
+    if (!choice.ok() || choice->tier == 0 || !HasAgents()) return std::nullopt;
+    // This rollout has changed the cluster since that one observed its shards.
+    return id != id_ && choice->tier == 1 ? 0 : choice->tier.value_or(0);
   }
 
   // A rollback's check B1 blocks without them.
@@ -288,7 +289,7 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   offer->Revert();
   if (!back_first && offer->CanRollBack()) offer->RollBack();
   if (rollout.plan->Reverts() && NewImageRan(rollout) && !failed.empty())
-    offer->RollBackEarlier("Creates a new rollback plan.", rollout.plan->undo->rollout);
+    offer->RollBack("Creates a new rollback plan.", rollout.plan->undo->rollout);
   offer->RollBackToSnapshot();
   offer->RollBackLastUpgrade();
   for (const PlannedMember* member : failed) {
@@ -345,19 +346,16 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   offer->Events();
   offer->Revert();
   if (LeftOldNodes(rollout) && !offer->IsSuperseded()) {
-    const bool adopts = !plan.snapshot.empty() && !plan.mixed_versions;
     const bool needs_fix = !image.empty() && HasFailedOnNode(rollout);
     const std::string cost =
         needs_fix       ? "needs a fixed image, because a node has failed on " + plan.request.image
         : image.empty() ? ""
                         : "uses the same image; if that is at fault, name a fixed one";
     offer->Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
-               (adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target) +
-                   (needs_fix ? " --image IMAGE" : image),
-               cost);
+               "drover upgrade " + target + (needs_fix ? " --image IMAGE" : image), cost);
   }
   if (plan.undo && !plan.undo->rollout.empty()) {
-    offer->RollBackEarlier("Creates a new rollback plan.", plan.undo->rollout);
+    offer->RollBack("Creates a new rollback plan.", plan.undo->rollout);
   } else if (offer->CanRollBack()) {
     offer->RollBack();
   } else if (upgrade) {
@@ -373,8 +371,9 @@ void AddRunning(const Rollout& rollout, Offer* offer) {
     offer->Add(pb::ACTION_PURPOSE_END_MAINTENANCE, "Ends the maintenance.",
                "drover host undrain " + drain->host);
   }
-  // On the way to a pause.
-  offer->Ask({Request::kResume, "", ""}, "Continues without waiting for nodes that are down.");
+  offer->Ask({Request::kResume, "", ""},
+             PauseAsked(rollout) ? "Withdraws the pause."
+                                 : "Continues without waiting for nodes that are down.");
   const bool has_next_node = DrainOf(rollout) == nullptr || !HasStopped(rollout);
   if (!HasHold(rollout, PauseCause::kOperator) && rollout.phase != Phase::kRestoring &&
       has_next_node) {

@@ -73,7 +73,7 @@ std::string CostOfAbort(const Rollout& rollout) {
   return Joined(costs, ", and ");
 }
 
-std::string CostOfRollback(const Rollout& upgrade, std::optional<int> tier) {
+std::string CostOfRollback(const Rollout& upgrade, int tier) {
   std::string cost = "may stop the cluster, and lose the writes since the backup";
   if (tier == 1) {
     cost = "rebuilds " + NodesThat(upgrade, &MemberState::NewImageRan) +

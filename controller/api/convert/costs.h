@@ -2,7 +2,6 @@
 #ifndef DROVER_CONTROLLER_API_CONVERT_COSTS_H_
 #define DROVER_CONTROLLER_API_CONVERT_COSTS_H_
 
-#include <optional>
 #include <string>
 
 #include "controller/rollout/rollout.h"
@@ -12,8 +11,8 @@ namespace drover::api {
 std::string CostOfOutdatedBackups(const rollout::Rollout& rollout);  // of a resume
 std::string CostOfRetry(const rollout::Rollout& rollout);
 std::string CostOfAbort(const rollout::Rollout& rollout);
-// `tier` has no value if it is unknown.
-std::string CostOfRollback(const rollout::Rollout& upgrade, std::optional<int> tier);
+// `tier` is 0 if it is unknown.
+std::string CostOfRollback(const rollout::Rollout& upgrade, int tier);
 std::string CostOfRevert(const rollout::Rollout& rollback);
 
 }  // namespace drover::api

@@ -102,7 +102,9 @@ void PossibleNow(const Rollout& rollout, const rollout::UpgradeHistory* history,
         (HasEnded(rollout.phase) ? "rollback, as of its end: " : "rollback now would be: ") +
         rollback);
   }
-  for (const pb::Action& action : ActionsOf(rollout, history)) AddAction(action, out);
+  const std::vector<pb::Action> actions = ActionsOf(rollout, history);
+  for (const pb::Action& action : actions) AddAction(action, out);
+  for (const pb::Action& step : NextSteps(rollout, history, actions)) *out->add_next_steps() = step;
 }
 
 }  // namespace drover::api

@@ -350,6 +350,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   }
   if (plan.request.own_backup) out->set_own_backup(plan.request.own_backup->name);
   out->set_startable(plan.Startable());
+  if (plan.request.takeover) out->set_ends(plan.request.takeover->rollout);
   HopsToProto(plan, out);
   if (plan.undo) {
     out->set_undoes(plan.undo->rollout);

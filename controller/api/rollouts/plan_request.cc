@@ -34,6 +34,7 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
   plan.leave_failed = request.leave_failed();
   plan.backup_only = request.backup_only();
   plan.unattended = request.unattended();
+  if (!request.ends().empty()) plan.takeover = rollout::Takeover{request.ends()};
   if (request.has_min_healthy_time()) {
     const auto& time = request.min_healthy_time();
     if (time.seconds() < 0 || time.nanos() < 0 ||
@@ -66,6 +67,7 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
       to->add_waive(waiver.check);
       to->set_waive_reason(waiver.reason);
     }
+    if (asked.takeover) to->set_ends(asked.takeover->rollout);
   };
   if (plan.undo) {
     pb::RollBackRolloutRequest* const rollback = out->mutable_rollback();

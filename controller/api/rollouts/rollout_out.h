@@ -35,6 +35,17 @@ inline void ShowWithHistory(const jobs::Parts& parts, const Caller& caller,
   ShowTo(caller, rollout, parts.clock->Now(), out, history.ok() ? &*history : nullptr);
 }
 
+// None if `id` is empty.
+inline google::protobuf::RepeatedPtrField<pb::Action> NextStepsOf(const jobs::Parts& parts,
+                                                                  const Caller& caller,
+                                                                  const std::string& id) {
+  pb::Rollout shown;
+  if (id.empty()) return {};
+  if (const auto rollout = parts.coordinator->Get(id); rollout.ok())
+    ShowWithHistory(parts, caller, *rollout, &shown);
+  return shown.next_steps();
+}
+
 }  // namespace drover::api
 
 #endif  // DROVER_CONTROLLER_API_ROLLOUTS_ROLLOUT_OUT_H_

@@ -16,7 +16,7 @@
 #include "controller/api/server/unary.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/open_times.h"
-#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::api {
@@ -39,18 +39,81 @@ grpc::Status Ask(const jobs::Parts& parts, const Caller& caller, rollout::Reques
   return Answer(parts, caller, parts.coordinator->Ask(question.id(), asked), answer);
 }
 
-// Never NOT_FOUND for a cluster: that tells a client that the controller ignores the field.
-StatusOr<rollout::Rollout> InspectForRollback(const jobs::Parts& parts,
-                                              const pb::RollBackRolloutRequest& request) {
-  if (request.cluster().empty()) return parts.coordinator->GetInspected(request.id());
-  if (request.revert())
+// No value: the cluster has no upgrade in effect. Never NOT_FOUND for a cluster: that tells a
+// client that the controller ignores the field.
+StatusOr<std::optional<rollout::Rollout>> InspectForRollback(const jobs::Parts& parts,
+                                                             pb::RollBackRolloutRequest* request) {
+  if (request->cluster().empty()) {
+    DROVER_ASSIGN_OR_RETURN(rollout::Rollout named, parts.coordinator->GetInspected(request->id()));
+    // The name of a cluster stands for its newest rollout, and a rollback has no rollback.
+    if (request->revert() || !named.plan->undo || request->id() != named.plan->spec.name)
+      return {std::move(named)};
+    request->set_cluster(request->id());
+  }
+  if (request->revert())
     return InvalidArgument("a revert needs the ID of a rollback, not a cluster");
   DROVER_ASSIGN_OR_RETURN(const auto history,
-                          driver::LoadHistory(*parts.rollouts, request.cluster()));
-  if (const rollout::Rollout* last = history.LastUpgrade())
-    return parts.coordinator->GetInspected(last->id.str());
-  return FailedPrecondition("Drover has not upgraded " + request.cluster() +
-                            ", so there is nothing to roll back");
+                          driver::LoadHistory(*parts.rollouts, request->cluster()));
+  const rollout::Rollout* last = history.LastUpgrade();
+  if (last == nullptr || history.UndoneBy(last->id.str()) != nullptr) return {std::nullopt};
+  return parts.coordinator->GetInspected(last->id.str());
+}
+
+Status PlanRollback(const jobs::Parts& parts, const Caller& caller,
+                    pb::RollBackRolloutRequest request, pb::RollBackRolloutResponse* response) {
+  if (request.unattended() && (request.revert() || request.tier() > 0 || request.waive_size() > 0))
+    return InvalidArgument("unattended cannot be combined with revert, tier or waive");
+  DROVER_ASSIGN_OR_RETURN(const auto undone, InspectForRollback(parts, &request));
+  rollout::PlanRequest wanted;
+  wanted.cluster = request.cluster();
+  if (undone) {
+    ShowTo(caller, *undone, parts.clock->Now(), response->mutable_rollout());
+    if (!request.revert() && request.tier() == 0 && rollout::NeedsOnlyAbort(*undone))
+      return OkStatus();
+    wanted.cluster = undone->plan->spec.name;
+    wanted.undoes = undone->id.str();
+  }
+  wanted.tier = static_cast<int>(std::min(request.tier(), 9U));
+  wanted.unattended = request.unattended();
+  wanted.waivers = WaiversOf(request, caller.name);
+  if (!request.ends().empty()) wanted.takeover = rollout::Takeover{request.ends()};
+  if (!wanted.waivers.empty())
+    DROVER_RETURN_IF_ERROR(Authorize(caller, "RolloutService/WaiveCheck"));
+  DROVER_RETURN_IF_ERROR(rollout::CheckWaivers(wanted.waivers));
+  DROVER_ASSIGN_OR_RETURN(
+      const auto plan,
+      request.revert() ? parts.coordinator->PlanRevert(wanted.undoes, caller.name, wanted.waivers)
+                       : parts.coordinator->PlanRollback(wanted, caller.name));
+  ToProto(*plan, response->mutable_plan());
+  return OkStatus();
+}
+
+Status FindRouteFor(const jobs::Parts& parts, const Caller& caller,
+                    const pb::FindRouteRequest& request, pb::FindRouteResponse* response) {
+  rollout::PlanRequest goal;
+  goal.cluster = request.goal().cluster();
+  goal.repair = request.repair();
+  if (request.goal().kind() == pb::ROLLOUT_KIND_ROLLBACK) {
+    DROVER_RETURN_IF_ERROR(Authorize(caller, "RolloutService/RollBackRollout"));
+    goal.kind = rollout::Kind::kRollback;
+  } else if (!goal.repair) {
+    DROVER_ASSIGN_OR_RETURN(goal, ReadPlanRequest(caller, request.goal()));
+  }
+  DROVER_ASSIGN_OR_RETURN(const auto route, parts.coordinator->FindRoute(goal, caller.name));
+  response->set_step(static_cast<pb::RouteStep>(static_cast<int>(route.step) + 1));
+  response->set_text(route.text);
+  response->set_is_preliminary(route.is_preliminary);
+  response->set_needs_continue(route.needs_continue);
+  response->set_needs_person(route.needs_person);
+  response->set_to_version(route.to_version);
+  response->set_image(route.image);
+  response->set_adopt(route.adopt);
+  response->mutable_members()->Add(route.members.begin(), route.members.end());
+  *response->mutable_choices() = NextStepsOf(parts, caller, route.choices_of);
+  if (route.rollout.empty()) return OkStatus();
+  DROVER_ASSIGN_OR_RETURN(const auto open, parts.coordinator->Get(route.rollout));
+  ShowWithHistory(parts, caller, open, response->mutable_rollout());
+  return OkStatus();
 }
 
 Status ListRolloutPage(const jobs::Parts& parts, const Caller& caller,
@@ -83,12 +146,6 @@ Status ListRolloutPage(const jobs::Parts& parts, const Caller& caller,
     return states.empty() || states.contains(out->state()) ? OkStatus() : NotFound(id);
   };
   return FillPage(*parts.rollouts, query, request, load, response->mutable_rollouts(), response);
-}
-
-// Tier 0: no volume was opened by the new image, so that an end of the rollout is the way back.
-bool OnlyStops(const rollout::Rollout& rollout) {
-  const bool active = !HasEnded(rollout.phase) && rollout.plan->ChangesVersion();
-  return active && !rollout.plan->undo && !rollout::NewImageRan(rollout);
 }
 
 // Where a rollout that has stopped no member would begin to outside of a maintenance window.
@@ -126,8 +183,9 @@ void DescribeStart(const jobs::Parts& parts, const rollout::Plan& plan, pb::GetP
   const auto applied = parts.coordinator->AppliedFile(plan.spec.name);
   out->set_start_refusal(Message(driver::MayStart(plan, parts.clock->Now(), &refusal, applied)));
   const auto newest = parts.coordinator->List(plan.spec.name, 1);
-  // A rollback ends the rollout that it undoes.
-  if (plan.undo || !newest.ok() || newest->empty() || HasEnded(newest->front().phase)) return;
+  if (plan.undo || plan.request.takeover || !newest.ok() || newest->empty() ||
+      HasEnded(newest->front().phase))
+    return;
   out->set_start_refusal("rollout " + newest->front().id.str() +
                          " of this cluster must finish first");
 }
@@ -135,6 +193,13 @@ void DescribeStart(const jobs::Parts& parts, const rollout::Plan& plan, pb::GetP
 grpc::Status NotYet(const std::string& what) { return {grpc::StatusCode::UNIMPLEMENTED, what}; }
 
 }  // namespace
+
+Handler RolloutService::FindRoute() {
+  return Unary<pb::FindRouteRequest, pb::FindRouteResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        return rpc::ToGrpc(FindRouteFor(parts_, caller, question, answer));
+      });
+}
 
 Handler RolloutService::CreatePlan() {
   return Unary<pb::CreatePlanRequest, pb::CreatePlanResponse>(
@@ -266,31 +331,7 @@ Handler RolloutService::DenyRollout() {
 Handler RolloutService::RollBackRollout() {
   return Unary<pb::RollBackRolloutRequest, pb::RollBackRolloutResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
-        if (question.unattended() &&
-            (question.revert() || question.tier() > 0 || question.waive_size() > 0))
-          return rpc::ToGrpc(
-              InvalidArgument("unattended cannot be combined with revert, tier or waive"));
-        const auto undone = InspectForRollback(parts_, question);
-        if (!undone.ok()) return rpc::ToGrpc(undone.status());
-        ShowTo(caller, *undone, parts_.clock->Now(), answer->mutable_rollout());
-        if (!question.revert() && question.tier() == 0 && OnlyStops(*undone)) {
-          return grpc::Status(grpc::Status::OK);
-        }
-        const auto waivers = WaiversOf(question, caller.name);
-        Status may = waivers.empty() ? OkStatus() : Authorize(caller, "RolloutService/WaiveCheck");
-        if (may.ok()) may = rollout::CheckWaivers(waivers);
-        if (!may.ok()) return rpc::ToGrpc(may);
-        const auto plan =
-            question.unattended()
-                ? parts_.coordinator->PlanUnattendedUndo(undone->id.str(), caller.name)
-            : question.revert()
-                ? parts_.coordinator->PlanRevert(undone->id.str(), caller.name, waivers)
-                : parts_.coordinator->PlanUndo(undone->id.str(),
-                                               static_cast<int>(std::min(question.tier(), 9U)),
-                                               caller.name, waivers);
-        if (!plan.ok()) return rpc::ToGrpc(plan.status());
-        ToProto(**plan, answer->mutable_plan());
-        return grpc::Status(grpc::Status::OK);
+        return rpc::ToGrpc(PlanRollback(parts_, caller, question, answer));
       });
 }
 

@@ -12,6 +12,7 @@ class RolloutService final : public Service {
  public:
   explicit RolloutService(const jobs::Parts& parts) : parts_(parts) {}
 
+  Handler FindRoute();
   Handler CreatePlan();
   Handler GetPlan();
   Handler StartRollout();

@@ -62,6 +62,7 @@ const std::vector<Rpc>& Rpcs() {
       DROVER_RPC(CampaignService, ListCampaigns, kViewer, kLocal),
       DROVER_RPC(CampaignService, WatchCampaign, kViewer, kLocal),
       DROVER_RPC(CampaignService, AskCampaign, kOperator, kCommand),
+      DROVER_RPC(RolloutService, FindRoute, kOperator, kRemote),
       DROVER_RPC(RolloutService, CreatePlan, kOperator, kRemote),
       DROVER_RPC(RolloutService, GetPlan, kViewer, kLocal),
       DROVER_RPC(RolloutService, StartRollout, kOperator, kRemote),

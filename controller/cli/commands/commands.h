@@ -82,6 +82,8 @@ struct RollBackArgs {
   WaiveArgs waive = {};
   bool revert = false;
   std::string cluster = {};  // instead of `id`: its last upgrade
+  bool may_continue = false;
+  std::string ends = {};  // as in PlanArgs
 };
 Exit RollBack(Session& session, const RollBackArgs& args);
 void AddRollBackOptions(ArgParser* sub, RollBackArgs& args);

@@ -9,6 +9,7 @@
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/commands/goal.h"
 #include "controller/cli/commands/keep_backups.h"
 #include "controller/cli/commands/move_first.h"
 #include "controller/cli/commands/plan.h"
@@ -18,11 +19,11 @@
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/planning.h"
 #include "controller/cli/local/stopped_project.h"
-#include "controller/cli/older_history.h"
 #include "controller/cli/output.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/unattended/failed_rollout.h"
 #include "controller/cli/unattended/unattended.h"
 #include "controller/cli/watch/watch.h"
 
@@ -61,12 +62,6 @@ Exit MakePlan(Session& session, const PlanArgs& given) {
                 " hops; to run all of them in order: " + UpgradeCommand(args));
   }
   return Exit::kOk;
-}
-
-Exit Detach(Session& session, const v1::Rollout& rollout) {
-  const Exit exit = session.Show(rollout, {Line("rollout " + Sanitize(rollout.id()) + " started")});
-  session.Say("follow it with: drover rollout watch " + rollout.id());
-  return exit;
 }
 
 // Shows the plan and asks for it. Nothing: it may start.
@@ -135,17 +130,9 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan,
   return exit;
 }
 
-// What can't work is refused before anything is called, and what is wrong is said first.
-Status CanRun(const Session& session, const PlanArgs& args) {
-  DROVER_RETURN_IF_ERROR(CheckCommand(args));
-  if (session.options().format == Format::kNdjson && args.detach) {
-    return InvalidArgument("-o ndjson cannot be combined with --detach, which prints no events");
-  }
-  return OkStatus();
-}
-
 // A range could mean a newer release by the time of the last hop.
 PlanArgs AsConfirmed(PlanArgs args, const v1::Plan& plan) {
+  args.ends.clear();
   if (!IsVersionRange(args.to)) return args;
   args.to = plan.final_version();
   args.via.clear();
@@ -167,12 +154,10 @@ void ExplainHalfway(Session& session, const PlanArgs& args, const std::string& t
 }
 
 // A way over several versions is the controller's: it works out each hop from what the cluster runs
-// then.
-Exit Upgrade(Session& session, const PlanArgs& given) {
-  const PlanArgs args = local::WithDefaults(session, given);
-  const Status can = CanRun(session, args);
-  if (!can.ok()) return session.Fail(can);
-  if (const std::optional<Exit> attached = local::Attach(session, args)) {
+// then. `is_first` is false once the command has changed something.
+Exit PlanAndRun(Session& session, const PlanArgs& args, bool is_first = true) {
+  const bool may_be_repeated = is_first && args.ends.empty();
+  if (const auto attached = may_be_repeated ? local::Attach(session, args) : std::nullopt) {
     if (*attached == Exit::kPartlyUpgraded) ExplainHalfway(session, args, args.to);
     if (*attached == Exit::kOk) WarnOfUnhealthyNodes(session, args.cluster);
     return *attached;
@@ -180,16 +165,47 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   v1::Plan plan;
   const grpc::Status status = CreatePlan(session, args, plan);
   if (!status.ok()) return session.Fail(status);
+  if (!is_first && ChangesNothing(plan)) return Exit::kOk;
   const auto move = PlanMoveFirst(session, args, plan);
   return move ? MoveAndUpgrade(session, args, *move, plan) : RunPlan(session, args, plan);
 }
 
-// The checks of an upgrade need a running cluster.
+Exit Adopt(Session& session, const PlanArgs& args) {
+  const Status can = CanRun(session, args);
+  return can.ok() ? PlanAndRun(session, args) : session.Fail(can);
+}
+
+PlanArgs OnRoute(PlanArgs args, const v1::FindRouteResponse& route) {
+  args.ends = route.rollout().id();
+  if (route.to_version().empty()) return args;
+  args.to = route.to_version();
+  args.image = route.image();
+  args.adopt = route.adopt();
+  args.detach = args.detach && !route.is_preliminary();
+  args.strategy = "rolling";
+  args.via.clear();
+  return args;
+}
+
+Exit Upgrade(Session& session, const PlanArgs& given) {
+  const PlanArgs args = local::WithDefaults(session, given);
+  const Status can = CanRun(session, args);
+  if (!can.ok()) return session.Fail(can);
+  GoalCommand command;
+  command.typed = UpgradeCommand(given);
+  *command.request.mutable_goal() = RequestOf(args);
+  command.plan = [&](const v1::FindRouteResponse* route, bool is_first) {
+    return PlanAndRun(session, route == nullptr ? args : OnRoute(args, *route), is_first);
+  };
+  return ReachGoal(session, args, command);
+}
+
+// The checks of an upgrade need a running cluster, and its endpoints may not be known before.
 Exit StartAndUpgrade(Session& session, const PlanArgs& args) {
   const local::Mode* mode = session.local();
-  const bool is_stopped =
-      mode != nullptr && (mode->starts_nodes || local::OpenRepair(session).has_value());
-  if (!is_stopped) return Upgrade(session, args);
+  const std::optional<local::OpenWork> repair = local::OpenRepair(session);
+  const bool is_starting = repair && !(repair->paused_at && MayContinue(session, args));
+  if (mode == nullptr || !(mode->starts_nodes || is_starting)) return Upgrade(session, args);
   if (const Status can = CanRun(session, args); !can.ok()) return session.Fail(can);
   session.Say("Drover first starts the version that wrote the data, to check the upgrade.");
   return RepairAndThen(session, args, [&] {
@@ -207,6 +223,8 @@ Exit Roll(Session& session, const SeveralArgs& args) {
       args.kind == v1::ROLLOUT_KIND_RESTART ? "drover restart" : "drover upgrade";
   const Status which = CheckWhich(args, command);
   if (!which.ok()) return session.Fail(which);
+  if (args.may_continue && (args.unattended || !args.choice.empty()))
+    return session.Fail("--continue applies to one cluster, and not with --unattended");
   if (const Status usable = CheckUpload(session, args); !usable.ok())
     return args.unattended ? ReportFailures(session, {{Exit::kError, Message(usable)}})
                            : session.Fail(usable);
@@ -221,33 +239,6 @@ Exit Roll(Session& session, const SeveralArgs& args) {
   return session.Fail(
       "wave options apply to several clusters: use --selector env=prod or --all instead of " +
       args.cluster);
-}
-
-// Tier 0: nothing has to be undone but the rollout itself.
-Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout& rollout) {
-  const bool returned = rollout.returned_to_service();
-  session.Say(
-      "rollback of " + rollout.id() +
-      (returned
-           ? ": Drover has already returned to the old version, so this only ends the rollout. "
-           : ": the new image has opened no volume. "
-             "Drover aborts the rollout and starts the nodes that it stopped with the old "
-             "image. ") +
-      "No data is lost.");
-  if (args.plan_only) return Exit::kOk;
-  if (!session.Confirm("\nabort rollout " + rollout.id() + " now?", args.yes)) return Exit::kError;
-  v1::AbortRolloutRequest request;
-  request.set_id(rollout.id());
-  request.set_reason("rolled back");
-  v1::AbortRolloutResponse response;
-  const grpc::Status status =
-      session.Call(session.connection().rollouts(), &Rollouts::AbortRollout, request, response);
-  if (!status.ok()) return session.Fail(status);
-  if (args.detach) return Detach(session, response.rollout());
-  // Scripts get every event.
-  const uint64_t since = session.is_table() ? rollout.sequence() : 0;
-  const Exit exit = Watch(session, {.id = rollout.id(), .since = since});
-  return returned && exit == Exit::kAborted ? Exit::kOk : exit;
 }
 
 bool LooksLikePlanId(const std::string& text) {
@@ -286,6 +277,20 @@ Exit Apply(Session& session, const PlanArgs& args) {
 
 }  // namespace
 
+Exit Detach(Session& session, const v1::Rollout& rollout) {
+  const Exit exit = session.Show(rollout, {Line("rollout " + Sanitize(rollout.id()) + " started")});
+  session.Say("follow it with: drover rollout watch " + rollout.id());
+  return exit;
+}
+
+Status CanRun(const Session& session, const PlanArgs& args) {
+  DROVER_RETURN_IF_ERROR(CheckCommand(args));
+  if (session.options().format == Format::kNdjson && args.detach) {
+    return InvalidArgument("-o ndjson cannot be combined with --detach, which prints no events");
+  }
+  return OkStatus();
+}
+
 grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan) {
   const v1::CreatePlanRequest request = RequestOf(args);
   v1::CreatePlanResponse response;
@@ -304,6 +309,10 @@ Exit RunPlan(Session& session, const PlanArgs& args, const v1::Plan& plan, bool 
   if (plan.final_version().empty()) return Start(session, args, plan, is_confirmed);
   if (auto exit = is_confirmed ? std::nullopt : Refusal(session, args, plan)) return *exit;
   session.Explain({Line()});
+  // A campaign makes its own plans, which end no rollout.
+  if (const auto open = plan.has_ends() ? FetchRolloutNow(session, plan.ends()) : std::nullopt;
+      open && !AbortPausedRollout(session, open->id(), open->sequence(), "another upgrade follows"))
+    return Exit::kFailed;
   const Exit exit = StartWay(session, AsConfirmed(args, plan));
   if (exit == Exit::kPartlyUpgraded) {
     ExplainHalfway(session, args, plan.final_version());
@@ -311,48 +320,6 @@ Exit RunPlan(Session& session, const PlanArgs& args, const v1::Plan& plan, bool 
     session.Say("to run the remaining hops once no rollout is active: " + UpgradeCommand(args));
   }
   return exit;
-}
-
-Exit RollBack(Session& session, const RollBackArgs& args) {
-  if (args.tier > 3) {
-    return session.Fail("--tier " + std::to_string(args.tier) + ": expected 1, 2 or 3");
-  }
-  PlanArgs start;
-  start.yes = args.yes || args.plan_only;
-  start.detach = args.detach;
-  const Status can = CanRun(session, start);
-  if (!can.ok()) return session.Fail(can);
-  v1::RollBackRolloutRequest request;
-  request.set_id(args.id);
-  if (!args.cluster.empty()) request.set_cluster(args.cluster);
-  request.set_tier(args.tier);
-  request.set_revert(args.revert);
-  for (const std::string& check : args.waive.checks) request.add_waive(check);
-  request.set_waive_reason(args.waive.reason);
-  v1::RollBackRolloutResponse response;
-  const auto ask = [&] {
-    return session.Call(session.connection().rollouts(), &Rollouts::RollBackRollout, request,
-                        response, kObserveTimeout);
-  };
-  grpc::Status status = ask();
-  // An older controller ignores the cluster, and finds no rollout with that ID.
-  if (request.has_cluster() && status.error_code() == grpc::StatusCode::NOT_FOUND) {
-    request.clear_cluster();
-    status = older::FindLastUpgrade(session, args.cluster, *request.mutable_id());
-    if (status.ok()) status = ask();
-  }
-  if (!status.ok()) return session.Fail(status);
-  if (args.revert && response.plan().reverts().empty()) {
-    return session.Fail("this controller cannot revert a rollback: upgrade drover-controller");
-  }
-  if (!response.has_plan()) return AbortInstead(session, args, response.rollout());
-  if (!args.plan_only) return Start(session, start, response.plan());
-  const Exit exit =
-      session.Show(response.plan(), local::PlanLines(session, response.plan(), session.OutView()));
-  if (exit != Exit::kOk) return exit;
-  if (IsBlocked(response.plan())) return Exit::kRefused;
-  session.Say("nothing was changed; start it with: drover apply " + response.plan().id());
-  return Exit::kOk;
 }
 
 void AddPlans(ArgParser& app, Command& selected) {
@@ -395,6 +362,7 @@ void AddPlans(ArgParser& app, Command& selected) {
                                                                 : std::string();
       });
   AddStart(sub, *several);
+  AddContinue(sub, several->may_continue);
   AddUnattended(sub, *several);
   AddResticOptions(sub, several->restic);
   AddMoveData(sub, *several);
@@ -423,6 +391,7 @@ void AddPlans(ArgParser& app, Command& selected) {
   AddOutsideWindow(sub, *several);
   AddDowntime(sub, *several);
   AddStart(sub, *several);
+  AddContinue(sub, several->may_continue);
   OnRun(sub, selected, several, &Roll);
   Declare(sub, selected, {.path = local::PathUse::kProject, .login = local::LoginTo::kNamedOrAll});
 }
@@ -443,7 +412,7 @@ void AddAdopt(ArgParser& clusters, Command& selected) {
   AddDowntime(sub, *args);
   AddWaive(sub, args->waive);
   AddStart(sub, *args);
-  OnRun(sub, selected, args, &Upgrade);
+  OnRun(sub, selected, args, &Adopt);
 }
 
 }  // namespace drover::cli

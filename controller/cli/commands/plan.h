@@ -10,6 +10,12 @@ namespace drover::cli {
 inline constexpr char kNoUnattended[] =
     "this controller does not support --unattended: upgrade drover-controller";
 
+// What cannot work is refused before anything is called.
+Status CanRun(const Session& session, const PlanArgs& args);
+
+// Says that the rollout has started, in place of watching it.
+Exit Detach(Session& session, const v1::Rollout& rollout);
+
 grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan);
 
 // Shows the plan and asks for it, unless `is_confirmed`. Then starts and watches it, and any

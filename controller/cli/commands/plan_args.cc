@@ -57,6 +57,7 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
   request.set_to_version(args.to);
   request.set_image(args.image);
   request.set_adopt(args.adopt);
+  if (!args.ends.empty()) request.set_ends(args.ends);
   request.set_from_files(args.from_files);
   for (const std::string& member : args.members) request.add_members(member);
   request.set_accept_downtime(args.accept_downtime);
@@ -117,10 +118,13 @@ std::string TargetOptions(const PlanArgs& args) {
 }
 
 std::string UpgradeCommand(const PlanArgs& args) {
-  std::string command = "drover upgrade " + args.cluster + TargetOptions(args);
+  const bool restarts = args.kind == v1::ROLLOUT_KIND_RESTART;
+  std::string command =
+      (restarts ? "drover restart " : "drover upgrade ") + args.cluster + TargetOptions(args);
+  if (!args.members.empty()) command += " --members " + ShellWord(Joined(args.members, ","));
   for (const std::string& version : args.via) command += " --via " + version;
-  if (!args.image.empty() && (!args.to.empty() || args.from_files))
-    command += " --image " + args.image;
+  if (!args.image.empty() && (!args.to.empty() || args.from_files || restarts))
+    command += " --image " + ShellWord(args.image);
   if (args.accept_no_return) command += " --accept-no-return";
   if (!args.strategy.empty()) command += " --strategy " + args.strategy;
   if (args.leave_failed) command += " --leave-failed";

@@ -56,6 +56,8 @@ struct PlanArgs {
   ResticArgs restic;
   bool yes = false;
   bool detach = false;
+  bool may_continue = false;   // --continue
+  std::string ends;            // the open rollout that the plan is to end
   uint32_t keep_backups = 0;   // of `upgrade`; 0: all
   std::string max_backup_age;  // as typed; empty: any
 };

@@ -3,6 +3,7 @@
 #include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/cli/commands/cluster_now.h"
+#include "controller/cli/commands/goal.h"
 #include "controller/cli/facts.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
@@ -23,6 +24,7 @@ struct RepairArgs : PlanArgs {
   std::vector<std::string> mount_volumes = {};
   bool has_moved = false;      // the confirmation of the move includes the start
   bool is_discovered = false;  // the same cluster was running when this command began
+  const v1::FindRouteResponse* route = nullptr;
 };
 
 // A pull and a trial for each node, and for up to two versions.
@@ -32,11 +34,22 @@ View ExplanationView(const Session& session) {
   return session.is_table() ? session.OutView() : session.ErrView();
 }
 
+v1::PlanRepairRequest RequestOnRoute(const v1::FindRouteResponse* route) {
+  v1::PlanRepairRequest request;
+  if (route == nullptr) return request;
+  if (route->needs_continue() && route->has_rollout()) request.set_ends(route->rollout().id());
+  if (!route->image().empty()) request.set_image(route->image());
+  request.set_to_version(route->to_version());
+  *request.mutable_members() = route->members();
+  return request;
+}
+
 grpc::Status AskForRepair(Session& session, const PlanArgs& args, bool diagnose_only,
                           v1::PlanRepairResponse& response, v1::PlanRepairRequest request = {}) {
   request.set_cluster(local::ClusterNamed(session.local(), args.cluster));
   request.set_diagnose_only(diagnose_only);
-  if (!IsVersionRange(args.to) && args.image.empty()) request.set_to_version(args.to);
+  if (!IsVersionRange(args.to) && args.image.empty() && !args.to.empty())
+    request.set_to_version(args.to);
   for (const std::string& check : args.waive.checks) request.add_waive(check);
   request.set_waive_reason(args.waive.reason);
   grpc::Status status =
@@ -145,7 +158,8 @@ Exit StartRepair(Session& session, const RepairArgs& args, const v1::Plan& plan)
       session.CallToStart(session.connection().rollouts(), &v1::RolloutService::Stub::StartRollout,
                           request, response, kObserveTimeout);
   if (!status.ok()) return session.Fail(status);
-  const WatchOptions options{.id = plan.id()};
+  const WatchOptions options{
+      .id = plan.id(), .is_preliminary = args.route != nullptr && args.route->is_preliminary()};
   return args.is_discovered ? Watch(session, options) : FollowRepair(session, options);
 }
 
@@ -153,7 +167,8 @@ Exit StartDownNodes(Session& session, const RepairArgs& args, const std::functio
   if (!args.is_discovered)
     session.Say("Trying which version starts, on a copy of the metadata…", Tone::kDim);
   v1::PlanRepairResponse response;
-  const grpc::Status status = AskForRepair(session, args, false, response);
+  const grpc::Status status =
+      AskForRepair(session, args, false, response, RequestOnRoute(args.route));
   if (!status.ok()) return session.Fail(status);
   if (response.nodes().empty()) return ShowDiagnosis(session, args, response);
   if (!response.has_plan() || IsBlocked(response.plan())) {
@@ -236,7 +251,8 @@ Exit RepairNodes(Session& session, RepairArgs args, const std::function<Exit()>&
     return exit == Exit::kOk ? next() : exit;
   }
   v1::PlanRepairResponse response;
-  const grpc::Status status = DiagnoseNodes(session, args, response);
+  const grpc::Status status =
+      AskForRepair(session, args, true, response, RequestOnRoute(args.route));
   if (!status.ok()) return session.Fail(status);
   const bool all_run = response.nodes().empty();
   const StatusOr<local::VolumeChoices> named =
@@ -266,13 +282,31 @@ Exit RepairNodes(Session& session, RepairArgs args, const std::function<Exit()>&
 }
 
 Exit Repair(Session& session, const RepairArgs& args) {
-  return RepairNodes(session, args, [] { return Exit::kOk; });
+  GoalCommand command;
+  command.request.set_repair(true);
+  command.request.mutable_goal()->set_cluster(local::ClusterNamed(session.local(), args.cluster));
+  command.plan = [&](const v1::FindRouteResponse* route, bool /*is_first*/) {
+    RepairArgs step = args;
+    step.route = route;
+    return RepairNodes(session, step, [] { return Exit::kOk; });
+  };
+  // In single-host mode, an open repair has yet to discover its cluster.
+  const bool is_one_step = args.plan_only || args.move_data || !args.mount_volumes.empty() ||
+                           local::OpenRepair(session).has_value();
+  return is_one_step ? command.plan(nullptr, true) : ReachGoal(session, args, command);
 }
 
 }  // namespace
 
 Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<Exit()>& next) {
   return RepairNodes(session, {args}, next);
+}
+
+Exit RepairOnRoute(Session& session, const PlanArgs& args, const v1::FindRouteResponse& route) {
+  RepairArgs repair{args};
+  repair.to.clear();
+  repair.route = &route;
+  return StartDownNodes(session, repair, [] { return Exit::kOk; });
 }
 
 grpc::Status DiagnoseNodes(Session& session, const PlanArgs& args,
@@ -319,6 +353,7 @@ void AddRepair(ArgParser& app, Command& selected) {
       ->excludes(move);
   sub->add_flag("--plan", args->plan_only, "Only diagnose");
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
+  AddContinue(sub, args->may_continue);
   OnRun(sub, selected, args, &Repair);
   Declare(sub, selected, {.path = local::PathUse::kProject, .down = local::WhenDown::kRepair});
 }

@@ -12,6 +12,9 @@ namespace drover::cli {
 // Repairs the nodes that are down. Once they serve, `next` is called, and gives the result.
 Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<Exit()>& next);
 
+// Starts the nodes that a route names, before its next step.
+Exit RepairOnRoute(Session& session, const PlanArgs& args, const v1::FindRouteResponse& route);
+
 // Starts nodes whose data was just restored from this backup.
 Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::BackupContents& backup);
 

@@ -1,48 +1,113 @@
-// `drover rollback`: does what `rollout rollback` does, with a cluster's last upgrade.
+// `drover rollback`, which has a goal, and `drover rollout rollback` and `revert`, which name a
+// rollout.
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/commands/goal.h"
+#include "controller/cli/commands/plan.h"
 #include "controller/cli/local/mode.h"
-#include "controller/cli/render/format.h"
+#include "controller/cli/local/planning.h"
+#include "controller/cli/older_history.h"
+#include "controller/cli/render/plan.h"
 #include "controller/cli/watch/watch.h"
 
 namespace drover::cli {
 namespace {
 
-// One that is paused, or cleans up for a pause or an abort, is replaced by a new plan instead.
-bool IsRunningRollback(const v1::Rollout& rollout) {
-  return !rollout.undoes().empty() && rollout.reverts().empty() && !HasEnded(rollout.state()) &&
-         rollout.state() != v1::ROLLOUT_STATE_PAUSED &&
-         rollout.state() != v1::ROLLOUT_STATE_RESTORING;
-}
-
-Exit AttachToRollback(Session& session, const std::string& id) {
-  session.Say("rollback " + id + " has already started; attaching to it");
-  const Exit exit = Watch(session, {.id = id});
-  return exit == Exit::kRolledBack ? Exit::kOk : exit;
+// Tier 0: nothing has to be undone but the rollout itself.
+Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout& rollout) {
+  const bool returned = rollout.returned_to_service();
+  session.Say(
+      "rollback of " + rollout.id() +
+      (returned
+           ? ": Drover has already returned to the old version, so this only ends the rollout. "
+           : ": the new image has opened no volume. "
+             "Drover aborts the rollout and starts the nodes that it stopped with the old "
+             "image. ") +
+      "No data is lost.");
+  if (args.plan_only) return Exit::kOk;
+  if (!session.Confirm("\nabort rollout " + rollout.id() + " now?", args.yes)) return Exit::kError;
+  v1::AbortRolloutRequest request;
+  request.set_id(rollout.id());
+  request.set_reason("rolled back");
+  v1::AbortRolloutResponse response;
+  const grpc::Status status = session.Call(
+      session.connection().rollouts(), &v1::RolloutService::Stub::AbortRollout, request, response);
+  if (!status.ok()) return session.Fail(status);
+  if (args.detach) return Detach(session, response.rollout());
+  // Scripts get every event.
+  const uint64_t since = session.is_table() ? rollout.sequence() : 0;
+  const Exit exit = Watch(session, {.id = rollout.id(), .since = since});
+  return (returned || args.may_continue) && exit == Exit::kAborted ? Exit::kOk : exit;
 }
 
 Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   const std::string cluster = local::ClusterNamed(session.local(), given.id);
   if (const grpc::Status found = FindCluster(session, cluster); !found.ok())
     return session.Fail(found);
-  if (!given.plan_only && !given.detach && given.tier == 0) {
-    v1::ListRolloutsRequest request;
-    request.set_cluster(cluster);
-    request.set_open_only(true);
-    v1::ListRolloutsResponse open;
-    const grpc::Status status = session.Call(
-        session.connection().rollouts(), &v1::RolloutService::Stub::ListRollouts, request, open);
-    if (!status.ok()) return session.Fail(status);
-    for (const v1::Rollout& rollout : open.rollouts()) {
-      if (IsRunningRollback(rollout)) return AttachToRollback(session, rollout.id());
-    }
-  }
   RollBackArgs args = given;
   args.id = "/";  // matches nothing; to release 8d5fa22, an empty ID is a prefix of every ID
   args.cluster = cluster;
-  return RollBack(session, args);
+  // With a tier, the owner has chosen the step.
+  if (given.plan_only || given.tier > 0) return RollBack(session, args);
+  GoalCommand command;
+  command.request.mutable_goal()->set_cluster(cluster);
+  command.request.mutable_goal()->set_kind(v1::ROLLOUT_KIND_ROLLBACK);
+  command.plan = [&](const v1::FindRouteResponse* route, bool /*is_first*/) {
+    const bool ends = route != nullptr && route->needs_continue();
+    args.ends = ends ? route->rollout().id() : "";
+    return RollBack(session, args);
+  };
+  PlanArgs common;
+  common.cluster = cluster;
+  common.yes = given.yes;
+  common.detach = given.detach;
+  common.may_continue = given.may_continue;
+  return ReachGoal(session, common, command);
 }
 
 }  // namespace
+
+Exit RollBack(Session& session, const RollBackArgs& args) {
+  if (args.tier > 3) {
+    return session.Fail("--tier " + std::to_string(args.tier) + ": expected 1, 2 or 3");
+  }
+  PlanArgs start;
+  start.yes = args.yes || args.plan_only;
+  start.detach = args.detach;
+  const Status can = CanRun(session, start);
+  if (!can.ok()) return session.Fail(can);
+  v1::RollBackRolloutRequest request;
+  request.set_id(args.id);
+  if (!args.cluster.empty()) request.set_cluster(args.cluster);
+  request.set_tier(args.tier);
+  request.set_revert(args.revert);
+  if (!args.ends.empty()) request.set_ends(args.ends);
+  for (const std::string& check : args.waive.checks) request.add_waive(check);
+  request.set_waive_reason(args.waive.reason);
+  v1::RollBackRolloutResponse response;
+  const auto ask = [&] {
+    return session.Call(session.connection().rollouts(), &v1::RolloutService::Stub::RollBackRollout,
+                        request, response, kObserveTimeout);
+  };
+  grpc::Status status = ask();
+  // An older controller ignores the cluster, and finds no rollout with that ID.
+  if (request.has_cluster() && status.error_code() == grpc::StatusCode::NOT_FOUND) {
+    request.clear_cluster();
+    status = older::FindLastUpgrade(session, args.cluster, *request.mutable_id());
+    if (status.ok()) status = ask();
+  }
+  if (!status.ok()) return session.Fail(status);
+  if (args.revert && response.plan().reverts().empty()) {
+    return session.Fail("this controller cannot revert a rollback: upgrade drover-controller");
+  }
+  if (!response.has_plan()) return AbortInstead(session, args, response.rollout());
+  if (!args.plan_only) return RunPlan(session, start, response.plan());
+  const Exit exit =
+      session.Show(response.plan(), local::PlanLines(session, response.plan(), session.OutView()));
+  if (exit != Exit::kOk) return exit;
+  if (IsBlocked(response.plan())) return Exit::kRefused;
+  session.Say("nothing was changed; start it with: drover apply " + response.plan().id());
+  return Exit::kOk;
+}
 
 void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
   if (!args.revert) {
@@ -63,6 +128,7 @@ void AddRollBack(ArgParser& app, Command& selected) {
       app.add_subcommand("rollback", "Roll back the last upgrade, after showing any data loss");
   AddName(sub, "name", args->id, "CLUSTER", "Cluster name");
   AddRollBackOptions(sub, *args);
+  AddContinue(sub, args->may_continue);
   OnRun(sub, selected, args, &RollBackLastUpgrade);
   Declare(sub, selected, {.path = local::PathUse::kHistory});
 }

@@ -40,8 +40,8 @@ Needs NeedsOf(const ArgParser* command, const NeedsByCommand& needs) {
 // The parsed command, such as `cluster check`.
 class Invocation {
  public:
-  Invocation(const ArgParser& app, const NeedsByCommand& needs)
-      : command_(&app.Innermost()), needs_(NeedsOf(command_, needs)) {
+  Invocation(const ArgParser& app, const NeedsByCommand& needs, bool can_ask)
+      : command_(&app.Innermost()), needs_(NeedsOf(command_, needs)), can_ask_(can_ask) {
     for (const ArgParser* at = app.ParsedSubcommand(); at != nullptr; at = at->ParsedSubcommand())
       words_.push_back(at->get_name());
   }
@@ -73,7 +73,12 @@ class Invocation {
            std::ranges::none_of(inspection.nodes, &InspectedNode::failed);
   }
   bool Repairs(const Inspection& inspection) const {
-    return (needs_.down == WhenDown::kRepair && !inspection.nodes.empty()) ||
+    // Then the route of an upgrade or restart begins with a repair.
+    const bool may_continue = needs_.path == PathUse::kProject &&
+                              command_->get_option("--continue") != nullptr &&
+                              (Has("--continue") || (can_ask_ && !Has("--yes"))) &&
+                              !Has("--unattended") && inspection.AllAreDown();
+    return ((needs_.down == WhenDown::kRepair || may_continue) && !inspection.nodes.empty()) ||
            StartsNodes(inspection);
   }
   bool TakesPath() const { return needs_.path != PathUse::kNone; }
@@ -96,6 +101,7 @@ class Invocation {
 
   const ArgParser* command_;
   Needs needs_;
+  bool can_ask_;
   std::vector<std::string> words_;
 };
 
@@ -309,8 +315,10 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
       mode.hints.Replace("cluster apply FILE",
                          "cluster apply " + ShellWord(ClusterFilePath(session, file->name)));
     }
-    if (!path.empty() && options.cluster.empty())
-      mode.hints.KeepPathCommand("repair " + ShellWord(path), "repair " + file->name);
+    for (const std::string name : {"repair ", "rollback ", "upgrade ", "restart "}) {
+      if (!path.empty() && options.cluster.empty() && options.cluster_file.empty())
+        mode.hints.KeepPathCommand(name + ShellWord(path), name + file->name);
+    }
     mode.starts_nodes = command.StartsNodes(inspection) && !IsBusy(session, file->name);
     mode.downtime_accepted |= mode.starts_nodes;
     mode.can_snapshot = file->has_repository || file->is_service;
@@ -356,7 +364,7 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
                                const NeedsByCommand& needs,
                                const std::vector<std::string>& arguments,
                                const std::function<Exit(Session&)>& run) {
-  const Invocation command(app, needs);
+  const Invocation command(app, needs, env.CanAsk());
   Session plain(env, options, nullptr);
   if (command.Path().empty() && !(options.cluster.empty() && options.cluster_file.empty())) {
     return plain.Fail("--cluster and --cluster-file need the path of a project, such as .");

@@ -1,10 +1,12 @@
 #include "controller/cli/render/attention.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "common/base/words.h"
 #include "controller/cli/render/format.h"
+#include "controller/cli/render/short/short_ending.h"
 #include "controller/cli/render/text.h"
 #include "controller/cli/render/verdict.h"
 
@@ -34,7 +36,10 @@ void AppendAttentionItem(Lines& out, const v1::AttentionItem& item, bool details
         out, "clusters: " + (view.width == 0 ? Joined(names, ", ") : NearestInWords(names, "")), 4,
         Tone::kPlain, view);
   }
-  if (!item.command().empty()) out.emplace_back("    " + Sanitize(item.command()), Tone::kDim);
+  for (const Line& line : RenderNextSteps(item.next_steps(), view))
+    out.push_back(Line("  ").Add(line).KeepWhole());
+  if (!item.command().empty() && item.next_steps().empty())
+    out.emplace_back("    " + Sanitize(item.command()), Tone::kDim);
   if (item.dismissible())
     out.emplace_back("    to accept it: drover dismiss " + Sanitize(item.subject()), Tone::kDim);
 }
@@ -46,8 +51,15 @@ Lines RenderAttention(const v1::GetAttentionResponse& list, const View& view) {
   if (count == 0) return {Line("nothing needs attention", Tone::kGood)};
   Lines out = {Line("needs attention (" + std::to_string(count) + ")", Tone::kBold)};
   const int shown = view.width == 0 ? count : std::min(count, kItemsOnTerminal);
-  for (int i = 0; i < shown; ++i)
-    AppendAttentionItem(out, list.items(i), view.width == 0 || i < kItemsWithDetails, view);
+  std::set<std::string> advised;  // the items of one cluster often have the same next steps
+  for (int i = 0; i < shown; ++i) {
+    v1::AttentionItem item = list.items(i);
+    if (!item.next_steps().empty() && !advised.insert(item.command()).second) {
+      item.clear_next_steps();
+      item.clear_command();
+    }
+    AppendAttentionItem(out, item, view.width == 0 || i < kItemsWithDetails, view);
+  }
   if (view.width != 0 && count > kItemsWithDetails) {
     out.emplace_back((shown < count ? std::to_string(count - shown) + " more; " : "") +
                      "for all items with details: drover status | less");

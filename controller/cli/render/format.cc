@@ -190,6 +190,8 @@ Line StateBadge(v1::RolloutState state) {
 }
 
 Line StateBadge(const v1::Rollout& rollout) {
+  if (rollout.state() == v1::ROLLOUT_STATE_ROLLED_BACK && !rollout.reverts().empty())
+    return Line("↪ REVERTED", Tone::kWarn);
   if (rollout.state() != v1::ROLLOUT_STATE_SUCCEEDED || rollout.problems().empty()) {
     return StateBadge(rollout.state());
   }

@@ -73,7 +73,12 @@ void AppendDrift(Lines& out, const v1::ListClustersResponse& list, const View& v
     out.emplace_back("and " + std::to_string(drifted - kMostRows) +
                      " more; full list: drover status -o json");
   }
-  if (drifted > 0)
+  // A node would not start with such a file.
+  const auto names_older_version = [](const v1::Cluster& cluster) {
+    return std::ranges::count(cluster.attention(), v1::ATTENTION_KIND_CLUSTER_FILE_DOWNGRADE,
+                              &v1::AttentionItem::kind) > 0;
+  };
+  if (drifted > 0 && std::ranges::none_of(list.clusters(), names_older_version))
     out.emplace_back("to roll out the files: drover upgrade " + name + " --from-files");
 }
 
@@ -153,7 +158,7 @@ void AppendRollouts(Lines& out, const v1::ListRolloutsResponse& rollouts, const 
     Append(out, RenderRollouts(running, view));
     if (running.size() > kMostLooks) out.emplace_back("follow: drover rollout watch ROLLOUT");
     for (const v1::Rollout& rollout : running) {
-      if (running.size() > kMostLooks) break;
+      if (running.size() > kMostLooks || rollout.state() == v1::ROLLOUT_STATE_PAUSED) continue;
       out.emplace_back("follow: drover rollout watch " + Sanitize(rollout.id()));
     }
     return;

@@ -96,6 +96,11 @@ class RolloutWatch {
     }
     const v1::Cluster* cluster = cluster_ ? &*cluster_ : nullptr;
     const View view = session_.ErrView();
+    if (options_.is_preliminary) {
+      rollout_.clear_actions();
+      rollout_.clear_next_commands();
+      rollout_.clear_next_steps();
+    }
     if (is_short_) {
       session_.SayLines({Line()});
       session_.SayLines(RenderShortEnding(rollout_, cluster,

@@ -19,6 +19,8 @@ struct WatchOptions {
   bool through_pauses = false;
   // A pause that the rollout was in at this sequence is over: it was just resumed.
   std::optional<uint64_t> resumed_at = {};
+  // The command goes on afterwards, so the ending offers no next step.
+  bool is_preliminary = false;
 };
 
 // The exit code says how the rollout stands. Ctrl-C and --timeout end the watch with kWatchEnded,

@@ -15,7 +15,7 @@
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/repair/repair_plan.h"
-#include "controller/rollout/rollback/upgrade_history.h"
+#include "controller/rollout/route/situation.h"
 
 namespace drover::driver {
 namespace {
@@ -165,25 +165,35 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
                          .preflight = !diagnose_only,
                          .request = draft.request};
   const rollout::World world = observer_.Observe(draft.spec, options);
+  draft.request.image = request.image;
+  draft.request.takeover = request.takeover;
+  DROVER_RETURN_IF_ERROR(CompleteTakeover(&draft.request));
   RepairReport report;
   auto nodes = rollout::Diagnose(draft.spec, world);
   if (nodes.ok()) report.nodes = std::move(*nodes);
+  draft.others = rollout::SelectForRepair(request.members, &report.nodes);
   AdviseOnPausedNodes(&report);
   DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(store_, request.cluster));
   DROVER_ASSIGN_OR_RETURN(const auto restore, UnfinishedRestoreOf(request.cluster));
   const bool is_restoring = !open.empty() && open.front().phase != rollout::Phase::kPaused;
-  if (restore && !is_restoring && !request.restored) {
+  if (restore && !is_restoring && !request.restored && request.members.empty()) {
     AdviseOnUnfinishedRestore(*restore, &report);
     return report;
   }
-  DROVER_RETURN_IF_ERROR(nodes.status());
-  if (!open.empty()) {
-    report.Advise(
-        {"A rollout of this cluster is open, and has to end first. For its state and your choices:",
-         "drover rollout show " + open.front().id.str()});
-    return report;
-  }
   DROVER_ASSIGN_OR_RETURN(const auto history, LoadHistory(store_, request.cluster));
+  if (!draft.request.takeover && (request.members.empty() || !open.empty())) {
+    const rollout::Route route =
+        rollout::FindRoute(rollout::FindSituation(history, draft.spec, world), draft.request, by);
+    const bool is_decision = route.step == rollout::RouteStep::kDecision;
+    if (!open.empty() || (is_decision && !request.restored)) {
+      report.Advise({route.text, is_decision ? ""
+                                             : "drover repair " + request.cluster +
+                                                   (route.needs_continue ? " --continue" : "")});
+      report.next_steps_of = route.choices_of;
+      return report;
+    }
+  }
+  DROVER_RETURN_IF_ERROR(nodes.status());
   const auto advise_on_volumes = [&](bool is_new_cluster) {
     AdviseOnVolumes(request.cluster, world, is_new_cluster, &report);
     if (report.volume_needs.empty()) return;

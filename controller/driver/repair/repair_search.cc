@@ -104,6 +104,8 @@ class RepairSearch {
     if (const auto& restored = draft_.request.restored;
         restored && restored->images.contains(node.member.service))
       return InspectFor(node, restored->images.at(node.member.service), target);
+    if (!draft_.request.image.empty() && !target.rebuilds)
+      return InspectFor(node, draft_.request.image, target);
     const std::string& named = node.service.image;
     const std::string exact = rollout::WithTag(named, target.version.ToString());
     if (node.image_version == target.version || named == exact)
@@ -170,6 +172,7 @@ Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rol
       return FailedPrecondition(node.facts().version + " has written the data of " + node.name +
                                 ", and OpenSearch cannot be downgraded to " + upgrade->ToString());
     }
+    if (!draft.request.image.empty()) continue;
     DROVER_RETURN_IF_ERROR(
         search.Inspect(node, rollout::WithTag(node.service.image, upgrade->ToString()), false)
             .status());

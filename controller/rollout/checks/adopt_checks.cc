@@ -8,8 +8,7 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kRemedy[] =
-    "an interrupted upgrade can cause this; adopting it starts the stopped nodes and finishes it";
+constexpr char kRemedy[] = "the unfinished upgrade explains this";
 
 Finding Explained(const Finding& finding) { return Warn(finding.evidence, kRemedy); }
 
@@ -31,8 +30,10 @@ bool MembersExplained(const CheckInput& in) {
   }
   return std::all_of(
       in.world.cluster.nodes.begin(), in.world.cluster.nodes.end(), [&](const NodeView& node) {
-        return matched.contains(node.id) &&
-               (node.version == origin.from_version || node.version == origin.to_version);
+        const std::optional<Version> version = ParseVersion(node.version);
+        return matched.contains(node.id) && version >= ParseVersion(origin.from_version) &&
+               version <=
+                   std::max(ParseVersion(origin.to_version), ParseVersion(in.request.to_version));
       });
 }
 
@@ -64,21 +65,23 @@ bool PathExplained(const CheckInput& in) {
   return from && to && CheckPath(*from, *to, IsSecured(in.spec)).allowed;
 }
 
+// Those that the owner has set.
 std::string Shown(const std::map<std::string, std::optional<std::string>>& settings) {
   std::string text;
   for (const auto& [name, value] : settings) {
-    text += (text.empty() ? "" : ", ") + name + "=" + value.value_or("(not set)");
+    if (value) text += (text.empty() ? "; settings before: " : ", ") + name + "=" + *value;
   }
   return text;
 }
 
 }  // namespace
 
-World WithSettingsBefore(const World& world, const SnapshotOrigin& origin) {
+World WithSettingsBefore(const World& world,
+                         const std::map<std::string, std::optional<std::string>>& settings) {
   World before = world;
   std::erase_if(before.cluster.persistent_settings,
                 [](const auto& one) { return IsRolloutExclusion(one.first, one.second); });
-  for (const auto& [name, value] : origin.settings) {
+  for (const auto& [name, value] : settings) {
     before.cluster.persistent_settings.erase(name);
     if (value) before.cluster.persistent_settings[name] = *value;
   }
@@ -107,8 +110,8 @@ CheckResult DescribeAdopted(const SnapshotView& snapshot) {
   result.verdict = Verdict::kWarn;
   result.evidence = "snapshot " + snapshot.name + " (SUCCESS, " + FormatTime(snapshot.ended_at) +
                     ") of rollout " + origin.rollout + ": " + origin.from_version + " → " +
-                    origin.to_version + "; settings before: " + Shown(origin.settings);
-  result.remedy = "no new snapshot is taken; these settings are restored at the end";
+                    origin.to_version + Shown(origin.settings);
+  result.remedy = "it remains the backup, and no new snapshot is taken";
   return result;
 }
 

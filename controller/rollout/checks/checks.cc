@@ -44,8 +44,10 @@ Finding WithEvidence(const Check& check, const CheckInput& in) {
 std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec& named,
                                   const World& seen, bool only_of_image) {
   const bool adopts = request.adopt && seen.adoptable && seen.adoptable->origin;
-  const World before = adopts ? WithSettingsBefore(seen, *seen.adoptable->origin) : World();
-  const World& world = adopts ? before : seen;
+  auto restored = request.takeover.value_or(Takeover()).settings;
+  if (adopts) restored = seen.adoptable->origin->settings;
+  const World before = restored.empty() ? World() : WithSettingsBefore(seen, restored);
+  const World& world = restored.empty() ? seen : before;
   const ClusterSpec spec = WithSharingDashboards(named, request, world);
   const std::vector<Match> matches = MatchMembers(spec, world);
   const CheckInput input{request, spec, world, matches};
@@ -67,11 +69,10 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
     const bool unreachable = check.needs_cluster && !world.cluster_error.empty();
     Finding finding = unreachable ? NotChecked(kUnreachable, "") : WithEvidence(check, input);
     if (adopts) finding = Soften(input, check.id, std::move(finding));
-    if (world.other_works && !finding.remedy.empty() && !check.of_other_rollout) {
-      // Whoever put back what it has changed would work against it.
-      finding.remedy = "change nothing now; rollout " + world.other_rollout +
-                       " may have caused this, so check again after it finishes";
-    }
+    // It would report what that rollout is doing, and advise working against it.
+    const bool is_busy = world.other_works && !check.of_other_rollout;
+    if (is_busy && finding.verdict != Verdict::kPass)
+      finding = NotChecked("rollout " + world.other_rollout + " is changing the cluster", "");
     const bool has_script = finding.remedy.find("\n\n") != std::string::npos;
     if (!has_script && ContainsRequest(finding.remedy)) {
       if (const std::string how = HowToSend(spec, world); !how.empty())
@@ -79,7 +80,7 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
     }
     // One cause blocks once: P1 for the cluster and P23 for a host, and neither can be waived.
     Check judged = check;
-    if (unreachable ||
+    if (unreachable || is_busy ||
         std::ranges::any_of(matches, [](const Match& m) { return m.service == nullptr; })) {
       judged.protects_data = false;
     }

@@ -168,7 +168,8 @@ CheckResult Judge(const Check& check, const Finding& finding, const PlanRequest&
 
 // adopt_checks.cc: where an upgrade is adopted.
 // The settings as they were before the rollout that is adopted changed them.
-World WithSettingsBefore(const World& world, const SnapshotOrigin& origin);
+World WithSettingsBefore(const World& world,
+                         const std::map<std::string, std::optional<std::string>>& settings);
 // What the interrupted upgrade itself explains becomes a warning.
 Finding Soften(const CheckInput& in, const std::string& id, Finding finding);
 // What is adopted, as a check that warns, so that it is seen.

@@ -12,15 +12,10 @@ Finding RunP29(const CheckInput& in) {
     return Block("host " + host + " is in maintenance (rollout " + other + ")",
                  "wait until that is over; drover host show " + host + " says who drained it");
   }
-  const std::string rollout = "rollout " + other + " of " + in.spec.name;
-  if (!in.world.other_works) {
-    return Block(rollout + " is paused",
-                 "see why, and how to resume, abort or roll back: drover rollout watch " + other);
-  }
-  return Block(rollout + " is still active",
-               "follow it (drover rollout watch " + other +
-                   "), or abort it (drover rollout abort " + other +
-                   "); if an abort cannot finish: drover rollout close " + other);
+  return Block("rollout " + other + " of " + in.spec.name +
+                   (in.world.other_works ? " is still active" : " is paused"),
+               in.world.other_works ? "wait for it: drover rollout watch " + other
+                                    : "to see how to go on or back: drover status " + in.spec.name);
 }
 
 }  // namespace

@@ -13,29 +13,21 @@ Finding JudgeMixedVersions(const CheckInput& in, std::vector<std::string> versio
             [](const auto& a, const auto& b) { return ParseVersion(a) < ParseVersion(b); });
   const std::string evidence = "nodes run several versions: " + Join(versions);
   const std::string& newest = versions.back();
-  const auto& snapshot = in.world.adoptable;
-  const bool adoptable = versions.size() == 2 && snapshot && snapshot->origin &&
-                         snapshot->origin->from_version == versions.front() &&
-                         snapshot->origin->to_version == newest;
-  std::string remedy;
-  if (!in.world.other_rollout.empty()) {
-    remedy = "finish the open rollout first: drover rollout watch " + in.world.other_rollout;
-  } else if (adoptable) {
-    remedy = "drover cluster adopt " + in.spec.name +
-             " finishes the earlier upgrade and keeps its snapshot for a rollback";
-  }
   const bool finishes = !in.request.adopt && in.request.to_version == newest &&
                         in.request.strategy == Strategy::kRolling;
   if (finishes) {
     return Warn(evidence + "; the others are upgraded to " + newest,
-                !remedy.empty()
-                    ? remedy
-                    : "keep a backup from before the first node was upgraded: " + versions.front() +
-                          " may be unable to read a snapshot that is taken now");
+                "keep a backup from before the first node was upgraded: " + versions.front() +
+                    " may be unable to read a snapshot that is taken now");
   }
-  return Block(evidence, !remedy.empty() ? remedy
-                                         : "finish with a rolling upgrade first: drover upgrade " +
-                                               in.spec.name + " --to " + newest);
+  const std::string finish = "drover upgrade " + in.spec.name + " --to " + newest;
+  if (!in.spec.snapshot.repository.empty())
+    return Block(evidence, "finish with a rolling upgrade first: " + finish);
+  return Block(evidence,
+               "decide on a backup, since only a rolling upgrade can finish this: set up a "
+               "repository with drover snapshot setup " +
+                   in.spec.name + ", or name your own backup: " + finish +
+                   " --own-backup NAME --reason TEXT");
 }
 
 Finding RunP4(const CheckInput& in) {

@@ -1,7 +1,6 @@
 #include <optional>
 #include <string>
 
-#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/services.h"
 
@@ -48,14 +47,8 @@ Finding RunP8(const CheckInput& in) {
   }
   if (path.allowed) return Pass(path.reason);
   if (path.kind == PathKind::kDowngrade) {
-    return Block(path.reason, "to undo an upgrade: drover rollback " + in.spec.name +
-                                  "; otherwise " +
-                                  (in.request.from_files ? "make the files name " : "choose ") +
+    return Block(path.reason, (in.request.from_files ? "make the files name " : "choose ") +
                                   from->ToString() + " or newer");
-  }
-  if (path.kind == PathKind::kSame && !in.request.image.empty()) {
-    return Block(path.reason, "to install another image of this version: drover restart " +
-                                  in.spec.name + " --image " + ShellWord(in.request.image));
   }
   const auto hops = PlanHops(*from, *to, IsSecured(in.spec), {});
   if (in.request.from_files && hops.ok() && hops->size() > 1) {

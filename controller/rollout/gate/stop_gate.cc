@@ -164,9 +164,8 @@ RuleVerdict NoNodeIsDowngraded(const StopGate& gate) {
     return verdict::Pause{e.planned(i).name + " was started on " + current->ToString() + ", and " +
                           target->ToString() +
                           " cannot open its data, so it was not changed. To continue with that "
-                          "version: drover rollout abort " +
-                          e.r().id.str() + ", then drover upgrade " + e.plan().spec.name +
-                          " --to " + current->ToString()};
+                          "version: drover upgrade " +
+                          e.plan().spec.name + " --to " + current->ToString()};
   }
   return verdict::Pass{};
 }

@@ -65,7 +65,7 @@ void RecordInventory(Engine& e, const World& world) {
   if (e.plan().OfService()) return;
   const auto& adopted = e.plan().adopted;
   e.r().inventory = std::make_shared<const Inventory>(
-      adopted ? TakeInventory(e.plan().spec, WithSettingsBefore(world, *adopted))
+      adopted ? TakeInventory(e.plan().spec, WithSettingsBefore(world, adopted->settings))
               : TakeInventory(e.plan().spec, world));
 }
 

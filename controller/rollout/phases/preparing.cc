@@ -29,14 +29,14 @@ bool OwesAnything(const Engine& e) {
 void Refuse(Engine& e, Refused refused, const World& world, const std::string& reason) {
   // A rollback has taken over what the rollout that it undoes still owes. A cluster that is down
   // takes nothing back, so that no end is reached there: it goes on once what refused it is mended.
-  const bool down = e.plan().undo && !world.cluster_error.empty();
-  if (down && (e.plan().StopsAll() || OwesAnything(e))) {
+  const bool down = !world.cluster_error.empty();
+  if (down && ((e.plan().undo && e.plan().StopsAll()) || OwesAnything(e))) {
     if (!IsOwnFault(world.cluster_fault)) NoteWhoIsDown(e, world);
     e.r().resume_phase = Phase::kChecking;
     return Pause(e, reason);
   }
   e.r().refused = refused;
-  if (OwesAnything(e)) return BeginRestore(e, Phase::kFailed, reason);
+  if (e.r().cleanup.NextRequest()) return BeginRestore(e, Phase::kFailed, reason);
   e.r().reason = reason;
   e.Enter(Phase::kFailed);
 }
@@ -96,7 +96,8 @@ void TakeOver(Engine& e, const ClusterObservation& cluster) {
     const PlannedMember& node = e.planned(i);
     // An abort or a refusal would start it on the replacement, which has not passed its checks yet.
     const bool replaces_build =
-        node.from_image != node.to_image && OriginalImage(node, e.plan()) != node.from_image;
+        node.from_image != node.to_image &&
+        (!e.plan().ChangesVersion() || OriginalImage(node, e.plan()) != node.from_image);
     if (node.node_id.empty() && !replaces_build) e.member(i).node.FoundDown();
   }
 }

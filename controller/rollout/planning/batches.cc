@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "controller/model/version.h"
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/goal.h"
 #include "controller/rollout/planning/grouping.h"
 #include "controller/rollout/planning/planned_members.h"
@@ -256,9 +257,12 @@ int AssignBatches(const ClusterObservation& cluster, const Rules& rules, Kind ki
 int AssignAdoptedBatches(const ClusterObservation& cluster, const Rules& rules,
                          const std::string& done_version, std::vector<PlannedMember>* members) {
   std::vector<PlannedMember> away, done, rest;
+  const std::optional<Version> oldest = LowestVersion(cluster);
   for (PlannedMember& member : *members) {
     const NodeView* node = cluster.NodeWithId(member.node_id);
-    auto& group = node == nullptr ? away : node->version == done_version ? done : rest;
+    const bool is_upgraded =
+        node != nullptr && (node->version == done_version || ParseVersion(node->version) > oldest);
+    auto& group = node == nullptr ? away : is_upgraded ? done : rest;
     group.push_back(std::move(member));
   }
   AssignBatches(cluster, rules, Kind::kUpgrade, &rest);
@@ -272,7 +276,7 @@ int AssignAdoptedBatches(const ClusterObservation& cluster, const Rules& rules,
     member.batch = first++;
     AddNote(HadGoalImage({.image_id = member.to_image_id}, member)
                 ? "runs " + done_version + " already"
-                : "runs another image of " + done_version + ", which is replaced",
+                : "runs another image of the new version, which is replaced",
             &member);
   }
   int last = first - 1;

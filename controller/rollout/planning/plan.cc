@@ -110,7 +110,12 @@ StatusOr<PlanRequest> CompleteRequest(const PlanRequest& wanted, const ClusterSp
     return request;
   }
   if (request.to_version.empty()) request.to_version = target;
-  if (request.to_version == target) return request;
+  // A newer patch may fix what the upgrade has failed on.
+  const auto first = ParseVersion(target), to = ParseVersion(request.to_version);
+  const bool is_newer_patch = first && to && *to > *first && to->major == first->major &&
+                              to->minor == first->minor &&
+                              target != world.adoptable->origin->from_version;
+  if (request.to_version == target || is_newer_patch) return request;
   return InvalidArgument("the upgrade in progress targets " + target + ", not " +
                          request.to_version + ": finish it first, then plan the next one");
 }

@@ -143,6 +143,14 @@ struct BackupContents {
   bool operator==(const BackupContents&) const = default;
 };
 
+// An open rollout that the start of a plan ends, and what it has yet to restore in the cluster.
+struct Takeover {
+  std::string rollout;
+  std::map<std::string, std::optional<std::string>> settings = {};  // the owner's values
+  std::vector<std::string> policies = {}, exclusions = {};
+  bool operator==(const Takeover&) const = default;
+};
+
 // What an operator asked for.
 struct PlanRequest {
   std::string cluster;
@@ -152,7 +160,7 @@ struct PlanRequest {
   std::string image;  // full reference; empty: the tag is replaced
   // Go on with an upgrade whose controller is gone, from the newest snapshot that names one.
   bool adopt = false;
-  // Of a restart: names of the members to restart; empty: all.
+  // Of a restart: names of the members to restart; empty: all. Of a repair: their places.
   std::vector<std::string> members = {};
   // The operator accepts that the cluster does not serve while its only cluster manager restarts.
   bool accept_downtime = false;
@@ -193,6 +201,7 @@ struct PlanRequest {
   bool companions_only = false;
   bool backup_only = false;  // a full-cluster restart whose purpose is its volume backups
   std::optional<BackupContents> restored = {};  // a repair that starts the data of this backup
+  std::optional<Takeover> takeover = {};
 
   bool Waives(const std::string& check) const;
   // The same containers start again, so no edit of their files takes effect.

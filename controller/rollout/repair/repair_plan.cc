@@ -148,11 +148,29 @@ CheckResult CheckContainerFiles(const Plan& plan, const World& world) {
 
 }  // namespace
 
+std::vector<PlannedMember> SelectForRepair(const std::vector<std::string>& places,
+                                           std::vector<DiagnosedNode>* nodes) {
+  std::vector<PlannedMember> left;
+  if (places.empty()) return left;
+  std::vector<DiagnosedNode> kept;
+  for (DiagnosedNode& node : *nodes) {
+    const bool is_named = std::ranges::count(places, Place(node.member)) > 0;
+    if (is_named && health::IsFaultOfContainer(node.health.cause)) node.down = true;
+    if (node.down && !is_named) {
+      left.push_back(Identified(node));
+    } else {
+      kept.push_back(std::move(node));
+    }
+  }
+  *nodes = std::move(kept);
+  return left;
+}
+
 std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
                                         const ClusterSpec& spec, const World& world,
                                         const std::optional<Version>& upgrade,
                                         const PlanRequest& request) {
-  if (const auto own = VersionAfterMove(nodes); own && !request.restored)
+  if (const auto own = VersionAfterMove(nodes); own && !request.restored && request.image.empty())
     return {{.version = *own, .moved = true}};
   std::vector<RepairTarget> targets;
   const auto add = [&](const std::optional<Version>& version) {
@@ -164,9 +182,11 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
   };
   const auto& newest =
       std::ranges::max_element(nodes, {}, &DiagnosedNode::data_version)->data_version;
-  if (const auto own = OwnVersionAfterFailure(nodes, world.cluster); own && own < newest)
+  const bool replaces_image = !request.image.empty();
+  if (const auto own = OwnVersionAfterFailure(nodes, world.cluster);
+      own && own < newest && !replaces_image)
     targets.push_back({*own});
-  add(newest);
+  add(replaces_image ? upgrade : newest);
   if (request.restored) return targets;
   // The owner may have adapted the configuration to the new version already.
   const std::optional<Version> wanted = upgrade ? upgrade : nodes.front().image_version;
@@ -187,6 +207,9 @@ PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target
   // A pull could move the tag away from the image that was tried.
   member.to_image_id = project.images.front().id;
   if (node.service.container) member.image_id = node.service.container->image_id;
+  // A build has taken the tag from the image that a rollback needs.
+  if (node.service.built && member.to_image_id == node.service.image_id)
+    PlanLocalImage(node.service, &member);
   member.stop_grace = node.service.stop_grace_period;
   member.data_path = node.facts().data_path;
   if (target.rebuilds) {

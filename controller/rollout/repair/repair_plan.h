@@ -46,6 +46,11 @@ CheckResult CheckBeforeMove(const DiagnosedNode& node, Plan draft, World world);
 
 std::vector<CheckResult> RunRepairChecks(const Plan& plan, const World& world);
 
+// Makes the nodes at these places count as down, also between two crashes. Removes the other nodes
+// that are down, and returns them. Changes nothing if `places` is empty.
+std::vector<PlannedMember> SelectForRepair(const std::vector<std::string>& places,
+                                           std::vector<DiagnosedNode>* nodes);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_REPAIR_PLAN_H_

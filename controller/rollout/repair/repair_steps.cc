@@ -20,6 +20,10 @@ constexpr Millis kShardsSettle{15'000};
 bool RunsWithoutRepair(const Engine& e, int i, const World& world) {
   const PlannedMember& planned = e.planned(i);
   const NodeFacts& facts = *world.Service(planned.host, planned.project, planned.service)->node;
+  // The repair was asked to replace that image, which may run between two crashes.
+  const auto& container = world.Service(planned.host, planned.project, planned.service)->container;
+  if (!e.plan().request.image.empty() && container && container->image != planned.to_image)
+    return false;
   const bool listens = planned.volume == VolumeChange::kNone && facts.listens == true;
   return !e.member(i).node.renewed() && (listens || NodeOf(e, i, world.cluster.nodes) != nullptr);
 }

@@ -87,7 +87,8 @@ std::string DescribeLaterAttempts(const Rollout& first, const std::vector<Rollou
 std::string RetainedName(const RolloutId& rollback) { return "drover-" + rollback.str(); }
 
 bool IsRevertible(const Rollout& rollout) {
-  return rollout.plan->undo && !rollout.plan->Reverts() && !NodesWithReplacedData(rollout).empty();
+  return rollout.plan->undo && !rollout.plan->Reverts() && !UndoesUpgradeByHand(*rollout.plan) &&
+         !NodesWithReplacedData(rollout).empty();
 }
 
 StatusOr<const Rollout*> FindRollbackToRevert(const RolloutId& named,
@@ -127,6 +128,7 @@ Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgra
   plan.undo = ReversedUndo(rollback);
   plan.request.tier = plan.undo->tier;
   plan.request.target_notes.clear();
+  plan.request.takeover.reset();
   std::swap(plan.from_version, plan.request.to_version);
   plan.fingerprint["cluster uuid"] = UuidAtStart(*rollback.plan);
   plan.members.clear();

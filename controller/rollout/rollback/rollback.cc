@@ -368,7 +368,8 @@ void NoteWayBack(Engine& e, const World& world) {
   if (!e.plan().ChangesVersion() || e.plan().undo || e.plan().OfService()) return;
   const bool answers = world.cluster_error.empty();
   const WayBack way = FindWayBack(e.r(), answers ? &world.cluster : nullptr);
-  e.r().prospects.rollback_tier = way.tier;
+  const bool is_gone = way.tier == 3 && world.way_back && world.way_back->state.empty();
+  e.r().prospects.rollback_tier = is_gone ? kNoTier : way.tier;
   if (answers) e.r().rollback = way.ToString();
 }
 

@@ -5,7 +5,6 @@
 #include "common/base/words.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::rollout {
@@ -98,29 +97,6 @@ std::vector<std::string> ChangedSince(const Plan& plan, const Rollout& undone,
     changes.push_back("setting " + name + " is changed again and the plan does not restore it");
   }
   return changes;
-}
-
-StatusOr<int> TierAfterAttempts(const Rollout& undone, int asked,
-                                const std::vector<Rollout>& rollbacks) {
-  const std::string id = undone.id.str();
-  const auto last = std::ranges::find_if(rollbacks, [&id](const Rollout& one) {
-    return one.plan->undo && one.plan->undo->rollout == id && NewImageRan(one);
-  });
-  if (last == rollbacks.end() || last->plan->Reverts() || asked > 1) return asked;
-  const std::string attempt = last->id.str();
-  if (!LacksSnapshotData(*last)) {
-    if (last->plan->undo->tier != 3 || last->phase != Phase::kPaused) return asked;
-    // Clients may have written to the restored indexes, so starting over is the owner's choice.
-    return FailedPrecondition("rollback " + attempt +
-                              " from the snapshot is paused. To see your choices: drover rollout "
-                              "show " +
-                              attempt);
-  }
-  if (asked == 0) return 3;
-  return FailedPrecondition("rollback " + attempt +
-                            " has started the nodes on empty volumes, so there are no replicas. "
-                            "To restore the snapshot: drover rollout rollback " +
-                            id);
 }
 
 }  // namespace drover::rollout

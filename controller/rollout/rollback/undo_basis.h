@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/status.h"
 #include "controller/rollout/rollout.h"
 
 namespace drover::rollout {
@@ -23,12 +22,6 @@ std::map<std::string, std::string> BasisOf(const Rollout& undone,
 // start.
 std::vector<std::string> ChangedSince(const Plan& plan, const Rollout& undone,
                                       const std::vector<Rollout>& rollbacks);
-
-// The tier with which to plan a rollback of `undone`, if `asked` (0: the best) is wanted. After an
-// attempt that has emptied the nodes, their versions no longer say whether they have the data.
-// `rollbacks` is newest first.
-StatusOr<int> TierAfterAttempts(const Rollout& undone, int asked,
-                                const std::vector<Rollout>& rollbacks);
 
 }  // namespace drover::rollout
 

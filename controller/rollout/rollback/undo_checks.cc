@@ -96,8 +96,10 @@ Finding HostsAllow(const Plan& plan, const World& world) {
     }
     for (const std::string& denial : project->denials) said.insert(member.host + ": " + denial);
     const ImageEdit* edit = project->Edit(member.service, member.to_image);
-    if (edit != nullptr && !edit->error.empty() && plan.EditsFiles())
-      said.insert(member.host + ": " + edit->error);
+    if (edit != nullptr && !edit->error.empty() && plan.EditsFiles()) {
+      return Block(member.host + ": " + edit->error,
+                   "change the file so that Drover can set its image, then try again");
+    }
   }
   if (said.empty()) return Pass("every host's policy allows the rollback's operations");
   return Block(Join({said.begin(), said.end()}), "allow it in the host's policy file");

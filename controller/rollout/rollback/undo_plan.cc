@@ -88,7 +88,8 @@ std::string ImageBefore(PlannedMember was, const Plan& undone, const World& worl
   const std::string& version = undone.from_version;
   // The image that the files named before a repair may be unable to open its backup.
   if (undone.request.repair)
-    return undone.ChangesVersion() ? WithTag(was.to_image, version) : was.to_image;
+    return undone.ChangesVersion() && !was.retains_image ? WithTag(was.to_image, version)
+                                                         : was.to_image;
   was.from_image = OriginalImage(was, undone);
   if (undone.request.from_files) return was.from_image;  // what reverted files name
   const std::string exact = WithTag(was.from_image, version);
@@ -258,9 +259,12 @@ std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
     if (plan.adopted && plan.adopted->images.contains(key)) return plan.adopted->images.at(key);
   }
   if (!plan.adopted && !plan.mixed_versions) return member.from_image;
+  // An adoption may replace the target of its upgrade by a newer patch.
   const std::string tag = ParseImage(member.from_image).tag;
-  const bool upgraded = member.from_image == member.to_image || tag == plan.Target() ||
-                        tag.starts_with(plan.Target() + "-");
+  const std::optional<Version> version = ParseVersion(tag.substr(0, tag.find('-')));
+  const bool upgraded =
+      member.from_image == member.to_image ||
+      (version > ParseVersion(plan.from_version) && version <= ParseVersion(plan.Target()));
   return upgraded ? WithTag(member.from_image, plan.from_version) : member.from_image;
 }
 
@@ -310,7 +314,14 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World&
   request.tier = way.tier;
   if (!way.because.empty())
     request.target_notes = {"it needs the snapshot, because " + way.because};
-  request.from_files = undone.plan->request.from_files;
+  // No file is edited for an image that is built on its host.
+  const auto is_built = [&world](const PlannedMember& node) {
+    const ServiceView* service = world.Service(node.host, node.project, node.service);
+    return service != nullptr && service->built;
+  };
+  request.from_files =
+      undone.plan->request.from_files ||
+      (undone.plan->request.repair && std::ranges::any_of(undone.plan->members, is_built));
   return request;
 }
 

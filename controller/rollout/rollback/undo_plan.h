@@ -28,6 +28,11 @@ std::string OriginalImage(const PlannedMember& member, const Plan& plan);
 // The current nodes, each with the image that it would return to as its `to_image`.
 std::vector<PlannedMember> ReturningMembers(const Rollout& upgrade, const World& world);
 
+// See UpgradeByHand in choice.h.
+inline bool UndoesUpgradeByHand(const Plan& plan) {
+  return plan.undo && plan.undo->rollout == plan.spec.name;
+}
+
 // The name of the cold copies that a rollback puts back.
 const std::string& CopiesOf(const Plan& plan);
 

@@ -57,9 +57,10 @@ Status CheckUndoable(const Rollout& undone) {
     return FailedPrecondition("rollout " + id + " is still cleaning up for its pause; try again " +
                               "when this has ended: drover rollout watch " + id);
   }
-  if (!HasEnded(undone.phase) && undone.phase != Phase::kPaused) {
+  if (!HasEnded(undone.phase) && !CanAsk(undone, Request::kHandOver).ok()) {
     return FailedPrecondition("rollout " + id + " is " + Name(undone.phase) +
-                              ": pause it first: drover rollout pause " + id);
+                              ". To pause it and roll back: drover rollback " +
+                              undone.plan->spec.name + " --continue");
   }
   return OkStatus();
 }

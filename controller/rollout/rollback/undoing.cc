@@ -61,14 +61,6 @@ Steps RollbackSteps(Steps steps) {
   return steps;
 }
 
-void TakeOverDebts(const Undo& undo, Rollout* rollout) {
-  for (const auto& [name, before] : undo.settings) {
-    rollout->cleanup.Record({name, before, std::nullopt, true});
-  }
-  for (const std::string& node : undo.exclusions) rollout->cleanup.Excludes(node);
-  rollout->cleanup.RecordPolicies(undo.policies, true);
-}
-
 // Only a cluster that goes on serving is rolled member by member, and there the gate sees it.
 void NoteWhoIsDown(Engine& e, const World& world) {
   if (!e.plan().StopsAll()) return;

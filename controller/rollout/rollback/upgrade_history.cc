@@ -171,7 +171,13 @@ Status UpgradeHistory::CheckOrder(const std::string& id, const World* world,
                                    : ". To go further back, to " + earlier->plan->from_version +
                                          ": drover rollout rollback " + earlier->id.str()));
   }
-  const std::vector<const Rollout*> changes = ChangesAfter(id);
+  std::vector<const Rollout*> changes = ChangesAfter(id);
+  // An attempt that has replaced data was in order, and has undone a part of the later ones too.
+  const auto attempt = std::ranges::find_if(rollouts_, [&id](const Rollout& one) {
+    return one.plan->undo && UpgradeIdOf(one) == id && NewImageRan(one);
+  });
+  if (attempt != rollouts_.end() && !attempt->plan->Reverts())
+    std::erase_if(changes, [&attempt](const Rollout* later) { return later > &*attempt; });
   const auto blocking = std::ranges::find_if(changes, [&](const Rollout* later) {
     const Rollout* upgrade = Find(UpgradeIdOf(*later));
     return upgrade != nullptr && !deleted.contains(upgrade->id.str()) &&
@@ -197,6 +203,10 @@ const Rollout* UpgradeHistory::LastUpgrade() const {
   std::set<std::string> attempted;  // the owner may have started the new version after their end
   for (const Rollout& one : rollouts_) {
     if (one.plan->undo) attempted.insert(UpgradeIdOf(one));
+    // The rollback of an earlier upgrade is not finished.
+    const Rollout* undone = one.plan->undo && NewImageRan(one) ? Find(UpgradeIdOf(one)) : nullptr;
+    if (undone != nullptr && attempted.size() == 1 && one.phase != Phase::kRolledBack)
+      return undone;
     if (one.plan->request.kind != Kind::kUpgrade) continue;
     const bool is_open = !HasEnded(one.phase);
     if (&one == origin || attempted.contains(one.id.str()) || HasRollback(one)) return &one;

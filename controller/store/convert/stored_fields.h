@@ -62,11 +62,13 @@ DROVER_STORED(rollout::ClusterSpec, name, endpoints, tls, auth, snapshot, member
 DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, always,
               booted_before, campaign, earlier_snapshot, outage, hides_cluster)
 DROVER_STORED(rollout::BackupContents, inventory, settings, policies, images)
+DROVER_STORED(rollout::Takeover, rollout, settings, policies, exclusions)
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
               leave_failed, unattended, resolved, target_notes, lookup, rejected_elsewhere,
-              companion_images, repair, min_healthy_time, companions_only, backup_only, restored)
+              companion_images, repair, min_healthy_time, companions_only, backup_only, restored,
+              takeover)
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)

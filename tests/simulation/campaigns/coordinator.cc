@@ -77,11 +77,6 @@ StatusOr<rollout::Rollout> SimCoordinator::Start(const std::string& plan_id, con
   return Get(plan_id);
 }
 
-StatusOr<std::shared_ptr<const rollout::Plan>> SimCoordinator::PlanUndo(
-    const std::string&, int, const std::string&, const std::vector<rollout::Waiver>&) {
-  return Unimplemented("no campaign asks for it");
-}
-
 StatusOr<rollout::Rollout> SimCoordinator::Ask(const std::string& id, const rollout::Asked& asked) {
   const rollout::Rollout* const rollout = driver_.Find(RolloutId(id));
   if (rollout == nullptr) {

@@ -36,8 +36,6 @@ class SimCoordinator final : public driver::Coordinator {
   Status CheckIdle(const std::string& cluster) override;
   StatusOr<rollout::Rollout> Start(const std::string& plan_id, const std::string& by,
                                    driver::Refusal* refusal) override;
-  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
-      const std::string&, int, const std::string&, const std::vector<rollout::Waiver>&) override;
   StatusOr<rollout::Rollout> Ask(const std::string& id, const rollout::Asked& asked) override;
   StatusOr<rollout::Rollout> Get(const std::string& id) override;
   StatusOr<std::vector<rollout::Rollout>> List(const std::string& cluster, size_t limit) override;

@@ -118,10 +118,9 @@ StatusOr<rollout::Rollout> FakeCoordinator::Start(const std::string& plan_id,
   return Get(plan_id);
 }
 
-StatusOr<std::shared_ptr<const rollout::Plan>> FakeCoordinator::PlanUndo(
-    const std::string& rollout_id, int tier, const std::string& who,
-    const std::vector<rollout::Waiver>&) {
-  undo_asked.emplace_back(rollout_id, tier);
+StatusOr<std::shared_ptr<const rollout::Plan>> FakeCoordinator::PlanRollback(
+    const rollout::PlanRequest& request, const std::string& who) {
+  undo_asked.emplace_back(request.undoes, request.tier);
   by.push_back(who);
   if (!plan) return FailedPrecondition("no way back");
   return std::shared_ptr<const rollout::Plan>(plan);

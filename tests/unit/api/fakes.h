@@ -85,9 +85,8 @@ class FakeCoordinator final : public driver::Coordinator {
                                                              const std::string& work) override;
   StatusOr<rollout::Rollout> Start(const std::string& plan_id, const std::string& by,
                                    driver::Refusal* refusal) override;
-  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
-      const std::string& rollout_id, int tier, const std::string& by,
-      const std::vector<rollout::Waiver>&) override;
+  StatusOr<std::shared_ptr<const rollout::Plan>> PlanRollback(const rollout::PlanRequest& request,
+                                                              const std::string& by) override;
   StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,
                                  const rollout::Asked& asked) override;
   StatusOr<rollout::Rollout> Get(const std::string& rollout_id) override;

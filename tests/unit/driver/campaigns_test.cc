@@ -85,10 +85,6 @@ class FakeCoordinator : public Coordinator {
   StatusOr<std::shared_ptr<const rollout::Plan>> GetPlan(const std::string&) override {
     return Unimplemented("fake");
   }
-  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
-      const std::string&, int, const std::string&, const std::vector<rollout::Waiver>&) override {
-    return Unimplemented("fake");
-  }
   StatusOr<std::vector<rollout::Rollout>> List(const std::string&, size_t) override {
     return Unimplemented("fake");
   }

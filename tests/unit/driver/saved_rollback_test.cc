@@ -105,17 +105,22 @@ class SavedRollbackTest : public ::testing::Test {
     Keep(rollback, id);
   }
 
+  StatusOr<std::shared_ptr<const rollout::Plan>> PlanRollback(const std::string& id) {
+    rollout::PlanRequest wanted;
+    wanted.cluster = rollout::testing::HealthySpec().name;
+    wanted.undoes = id;
+    return coordinator_->PlanRollback(wanted, "tester");
+  }
+
   std::string Plan(const std::string& rollout) {
-    const auto plan = coordinator_->PlanUndo(rollout, 0, "tester", {});
+    const auto plan = PlanRollback(rollout);
     EXPECT_TRUE(plan.ok()) << plan.status().ToString();
     if (!plan.ok()) return "";
     EXPECT_TRUE((*plan)->Startable());
     return (*plan)->id.str();
   }
 
-  std::string WhyNot(const std::string& rollout) {
-    return Message(coordinator_->PlanUndo(rollout, 0, "tester", {}).status());
-  }
+  std::string WhyNot(const std::string& rollout) { return Message(PlanRollback(rollout).status()); }
 
   // That the plan is refused as a stale one and what it undoes is left as it is.
   void ExpectStale(const std::string& plan, const std::string& text, const std::string& change) {
@@ -264,7 +269,7 @@ TEST_F(SavedRollbackTest, APlanIsStaleOnceALaterRolloutChangedImages) {
 
 TEST_F(SavedRollbackTest, APlanThatDoesNotSayWhatItRestsOnIsStale) {
   Keep(PausedStop().rollout());
-  const auto made = coordinator_->PlanUndo("7f3c9a1e", 0, "tester", {});
+  const auto made = PlanRollback("7f3c9a1e");
   ASSERT_TRUE(made.ok());
   rollout::Plan old = **made;
   old.id = PlanId("0000a1d0");

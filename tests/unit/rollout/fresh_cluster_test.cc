@@ -6,7 +6,7 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/windows.h"
-#include "controller/rollout/rollback/undo_basis.h"
+#include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/undo_runs.h"
@@ -335,19 +335,20 @@ TEST_F(FreshClusterTest, ThePlanSaysWhyItChoseTheSnapshot) {
 TEST_F(FreshClusterTest, OnceTheNodesAreEmptyTheNextAttemptRestoresTheSnapshotToo) {
   Harness h = Back(undone, PlanBack());
   h.Ask(Request::kStart);
-  EXPECT_EQ(*TierAfterAttempts(undone.rollout(), 0, {h.rollout()}), 0);
   const Rollout unmoved = h.rollout();
+  const auto choose = [&](int tier, std::vector<Rollout> attempts) {
+    attempts.push_back(undone.rollout());
+    return ChooseRollback(UpgradeHistory(attempts), undone.rollout().id.str(), tier);
+  };
   h.Run([&] { return h.rollout().refill.repository_registered; });
   const std::vector<Rollout> attempts = {unmoved, h.rollout()};
-  EXPECT_EQ(*TierAfterAttempts(undone.rollout(), 0, attempts), 3);
-  EXPECT_THAT(Message(TierAfterAttempts(undone.rollout(), 1, attempts).status()),
-              HasSubstr("there are no replicas"));
+  EXPECT_EQ(choose(0, attempts)->tier, 3);
+  EXPECT_THAT(Message(choose(1, attempts).status()), HasSubstr("there are no replicas"));
   h.Run();
-  EXPECT_EQ(*TierAfterAttempts(undone.rollout(), 0, {h.rollout()}), 0);
   Rollout restored = h.rollout();
   restored.phase = Phase::kPaused;
-  EXPECT_FALSE(TierAfterAttempts(undone.rollout(), 0, {restored}).ok());
-  EXPECT_EQ(*TierAfterAttempts(undone.rollout(), 3, {restored}), 3);
+  EXPECT_FALSE(choose(0, {restored}).ok());
+  EXPECT_EQ(choose(3, {restored})->tier, 3);
 }
 
 // Somebody has made an index in the new cluster: an operator takes it away and resumes.

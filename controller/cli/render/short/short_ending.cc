@@ -183,7 +183,9 @@ std::string LabelOfAction(const v1::Action& action, const v1::Rollout& rollout) 
 std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& path) {
   std::vector<NextStep> steps;
   const bool done = HasReachedTarget(rollout);
-  for (const v1::Action& action : rollout.actions()) {
+  // An older controller sends only the actions.
+  const bool is_chosen = !rollout.next_steps().empty();
+  for (const v1::Action& action : is_chosen ? rollout.next_steps() : rollout.actions()) {
     const std::string purpose = LabelOfAction(action, rollout);
     const bool by_path = done && action.kind() == v1::ACTION_KIND_ROLL_BACK && !path.empty();
     if (purpose.empty()) continue;
@@ -191,12 +193,16 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
     // After a success nobody has to choose, and the command shows its plan first.
     if (!done) steps.back().cost = action.cost();
   }
+  for (const v1::Action& action : rollout.actions()) {
+    if (is_chosen && action.purpose() == v1::ACTION_PURPOSE_UNDO_HOOKS)
+      steps.push_back({LabelOfAction(action, rollout), action.command()});
+  }
   auto at = done ? steps.begin() : steps.end();
   for (const v1::StackProblem& problem : rollout.problems()) {
     if (!problem.command().empty())
       at = steps.insert(at, {"To read the log", problem.command()}) + 1;
   }
-  if (rollout.returned_to_service())
+  if (rollout.returned_to_service() && !is_chosen && !rollout.actions().empty())
     steps.push_back({"To find the log", "drover rollout show " + rollout.id()});
   if (done && rollout.strategy() == v1::STRATEGY_FULL) {
     steps.push_back({"To free disk space", "drover leftovers"});
@@ -213,10 +219,10 @@ void AppendNextSteps(Lines& out, const std::vector<NextStep>& steps, bool recomm
     const bool is_other = recommends_first && &step != steps.data();
     if (is_other && &step == &steps[1]) out.emplace_back("Other options:", Tone::kDim);
     Line line("  " + step.purpose + ":", is_other ? Tone::kDim : Tone::kPlain);
-    out.push_back(
-        line.To(column)
-            .Add(Sanitize(view.rewrite(step.command)), is_other ? Tone::kDim : Tone::kBold)
-            .KeepWhole());
+    out.push_back(line.To(column)
+                      .Add(Sanitize(view.rewrite ? view.rewrite(step.command) : step.command),
+                           is_other ? Tone::kDim : Tone::kBold)
+                      .KeepWhole());
     if (!step.cost.empty()) AppendWrapped(out, "It " + step.cost + ".", 4, Tone::kDim, view);
   }
 }
@@ -268,7 +274,18 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
   for (const v1::PendingUndo& undo : rollout.pending_undo()) {
     AppendWrapped(out, undo.text(), 2, Tone::kWarn, view);
   }
-  AppendNextSteps(out, NextSteps(rollout, path), !HasReachedTarget(rollout), view);
+  AppendNextSteps(out, NextSteps(rollout, path),
+                  !HasReachedTarget(rollout) && rollout.next_steps().empty(), view);
+  return out;
+}
+
+Lines RenderNextSteps(const google::protobuf::RepeatedPtrField<v1::Action>& actions,
+                      const View& view) {
+  std::vector<NextStep> steps;
+  for (const v1::Action& action : actions)
+    steps.push_back({LabelOfAction(action, v1::Rollout()), action.command(), action.cost()});
+  Lines out;
+  AppendNextSteps(out, steps, /*recommends_first=*/false, view);
   return out;
 }
 

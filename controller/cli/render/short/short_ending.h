@@ -25,6 +25,10 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
                         const std::string& path, const View& view, bool without_pause = false,
                         std::optional<Millis> move_downtime = {});
 
+// Each command with its purpose and its cost.
+Lines RenderNextSteps(const google::protobuf::RepeatedPtrField<v1::Action>& actions,
+                      const View& view);
+
 }  // namespace drover::cli
 
 #endif  // DROVER_CONTROLLER_CLI_RENDER_SHORT_SHORT_ENDING_H_

@@ -124,6 +124,7 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const std::vector<std::
   const auto row = [&](const std::string& label, const std::string& value,
                        Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
   view.in_fleet ? row("Nodes", OrderOfNodes(plan)) : row("Services", OrderOfServices(plan));
+  if (plan.has_ends()) row("Ends", "rollout " + plan.ends() + ", once the checks have passed");
   row("Batches", plan.slowed_by(), Tone::kWarn);
   row("Image", NewImages(plan));
   if (plan.undoes().empty()) {
@@ -179,14 +180,22 @@ Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neig
   }
   out.push_back(Line("  Checks", Tone::kDim).To(kValueColumn).Add(CountChecks(checks, false)));
   Checks others;
+  std::vector<v1::CheckResult> warnings;  // those with the same remedy are one
   for (const v1::CheckResult& check : checks) {
+    const auto same = std::ranges::find(warnings, check.remedy(), &v1::CheckResult::remedy);
     // What follows an empty line is a script, which is printed as it is.
-    if (check.verdict() == v1::VERDICT_WARN && check.remedy().find("\n\n") == std::string::npos) {
-      const std::string remedy = check.remedy().empty() ? "" : "; " + check.remedy();
-      row("Warning", check.evidence() + remedy + " (" + check.id() + ")", Tone::kWarn);
-    } else {
+    if (check.verdict() != v1::VERDICT_WARN || check.remedy().find("\n\n") != std::string::npos) {
       *others.Add() = check;
+    } else if (same == warnings.end() || check.remedy().empty()) {
+      warnings.push_back(check);
+    } else {
+      same->set_evidence(same->evidence() + "; " + check.evidence());
+      same->set_id(same->id() + ", " + check.id());
     }
+  }
+  for (const v1::CheckResult& check : warnings) {
+    const std::string remedy = check.remedy().empty() ? "" : "; " + check.remedy();
+    row("Warning", check.evidence() + remedy + " (" + check.id() + ")", Tone::kWarn);
   }
   Append(out, RenderFindings(others, view));
   return out;

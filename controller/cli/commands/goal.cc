@@ -1,0 +1,181 @@
+#include "controller/cli/commands/goal.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "controller/cli/commands/campaign.h"
+#include "controller/cli/commands/repair.h"
+#include "controller/cli/local/calls.h"
+#include "controller/cli/render/short/short_ending.h"
+#include "controller/cli/render/text.h"
+#include "controller/cli/watch/watch.h"
+
+namespace drover::cli {
+namespace {
+
+using RouteStub = v1::RolloutService::Stub;
+
+class RouteFollower {
+ public:
+  RouteFollower(Session& session, const PlanArgs& args, const GoalCommand& command)
+      : session_(session), args_(args), command_(command) {}
+
+  Exit Run() {
+    std::set<v1::RouteStep> taken;
+    for (Exit exit = Exit::kOk;; session_.Explain({Line()})) {
+      const grpc::Status status =
+          session_.Call(session_.connection().rollouts(), &RouteStub::FindRoute, command_.request,
+                        route_, kPlanTimeout);
+      if (status.error_code() == grpc::StatusCode::UNAVAILABLE ||
+          status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED)
+        return session_.Fail(status);
+      // An older controller has no routes. The plan reports any other error.
+      if (!status.ok()) return command_.plan(nullptr, is_first_);
+      if (!IsAllowed()) return WithoutConsent();
+      if (route_.is_preliminary() && !taken.insert(route_.step()).second) {
+        session_.Fail("the last step has not lasted: " + route_.text());
+        return exit == Exit::kOk ? Exit::kFailed : exit;
+      }
+      exit = TakeStep();
+      is_first_ = false;
+      if (!route_.is_preliminary() || !LetsContinue(exit)) return exit;
+    }
+  }
+
+ private:
+  [[nodiscard]] bool IsRollback() const {
+    return command_.request.goal().kind() == v1::ROLLOUT_KIND_ROLLBACK;
+  }
+
+  [[nodiscard]] bool IsAllowed() const {
+    if (route_.needs_person()) return !args_.yes && session_.env().CanAsk();
+    // Scripts learn from the exit code that there was nothing to roll back.
+    if (route_.step() == v1::ROUTE_STEP_NONE) return args_.may_continue || !is_first_;
+    return !route_.needs_continue() || MayContinue(session_, args_);
+  }
+
+  [[nodiscard]] bool LetsContinue(Exit exit) const {
+    if (route_.step() == v1::ROUTE_STEP_PLAN || route_.step() == v1::ROUTE_STEP_REPAIR)
+      return exit == Exit::kOk || exit == Exit::kProblems || exit == Exit::kAborted;
+    return exit != Exit::kError && exit != Exit::kWatchEnded;
+  }
+
+  void SayText() {
+    Lines lines;
+    if (!route_.text().empty())
+      AppendWrapped(lines, route_.text(), 0, Tone::kPlain, session_.ErrView());
+    session_.SayLines(lines);
+  }
+
+  // A script gets what it got before there were routes.
+  Exit WithoutConsent() {
+    if (IsRollback() || command_.request.repair()) return command_.plan(nullptr, is_first_);
+    if (route_.step() == v1::ROUTE_STEP_PAUSE) return Attach();
+    const bool shows_pause = session_.local() != nullptr && route_.step() == v1::ROUTE_STEP_RESUME;
+    const Exit exit = shows_pause ? command_.plan(nullptr, is_first_) : Exit::kRefused;
+    if (!shows_pause) SayText();
+    session_.Fail(std::string("refused: nothing was changed, because this needs ") +
+                  (route_.needs_person() ? "an answer in a terminal. To override that pause:"
+                                         : "--continue. To do it:"));
+    const std::string next = route_.needs_person()
+                                 ? "drover rollout resume " + route_.rollout().id()
+                                 : command_.typed + " --continue --yes";
+    session_.SayLines({Line("  " + Sanitize(next), Tone::kBold).KeepWhole()});
+    return exit;
+  }
+
+  Exit TakeStep() {
+    if (route_.step() == v1::ROUTE_STEP_DECISION && command_.request.repair())
+      return command_.plan(nullptr, is_first_);  // after its diagnosis
+    if (is_first_ || route_.step() != v1::ROUTE_STEP_NONE) SayText();
+    switch (route_.step()) {
+      case v1::ROUTE_STEP_PLAN:
+        return command_.plan(&route_, is_first_);
+      case v1::ROUTE_STEP_REPAIR:
+        return route_.is_preliminary() ? RepairOnRoute(session_, args_, route_)
+                                       : command_.plan(&route_, is_first_);
+      case v1::ROUTE_STEP_ATTACH:
+        return Attach();
+      case v1::ROUTE_STEP_RESUME:
+        return Ask(&RouteStub::ResumeRollout);
+      case v1::ROUTE_STEP_PAUSE:
+        return Ask(&RouteStub::PauseRollout);
+      case v1::ROUTE_STEP_ABORT:
+        return Ask(&RouteStub::AbortRollout);
+      case v1::ROUTE_STEP_NONE:
+        return Exit::kOk;
+      default:
+        session_.SayLines(RenderNextSteps(route_.choices(), session_.ErrView()));
+        session_.Fail("refused: this is your decision; nothing was changed");
+        return Exit::kRefused;
+    }
+  }
+
+  template <typename Request, typename Response>
+  Exit Ask(grpc::Status (RouteStub::*method)(grpc::ClientContext*, const Request&, Response*)) {
+    const auto& steps = route_.rollout().next_steps();
+    const auto retry = std::ranges::find(steps, v1::ACTION_PURPOSE_RETRY, &v1::Action::purpose);
+    if (route_.step() == v1::ROUTE_STEP_RESUME && retry != steps.end() && retry->has_cost())
+      session_.Say("It " + retry->cost() + ".");
+    if (!session_.Confirm("\nContinue?", args_.yes)) return Exit::kError;
+    Request request;
+    request.set_id(route_.rollout().id());
+    Response response;
+    const grpc::Status status = session_.CallToStart(session_.connection().rollouts(), method,
+                                                     request, response, kObserveTimeout);
+    if (!status.ok()) return session_.Fail(status);
+    return Follow(route_.rollout().sequence());
+  }
+
+  Exit Attach() {
+    if (!args_.detach && !route_.is_preliminary()) session_.Say("Attaching to it.");
+    return Follow(std::nullopt);
+  }
+
+  // `asked_at` is the last event before this command has asked for something.
+  Exit Follow(std::optional<uint64_t> asked_at) {
+    const WatchOptions options{.id = route_.rollout().id(),
+                               .since = asked_at.value_or(0),
+                               .resumed_at = asked_at,
+                               .is_preliminary = route_.is_preliminary()};
+    if (args_.detach && !options.is_preliminary) {
+      const Exit exit = session_.Show(route_.rollout(), {});
+      session_.Say("follow it with: drover rollout watch " + options.id);
+      return exit;
+    }
+    const Exit exit = Watch(session_, options);
+    if (exit == Exit::kRolledBack && IsRollback()) return Exit::kOk;
+    if (exit != Exit::kOk || options.is_preliminary) return exit;
+    // The rollout may be one hop of several.
+    for (const local::OpenWork& open :
+         local::ListOpenWork(session_.connection()).value_or(std::vector<local::OpenWork>())) {
+      if (open.is_campaign && open.cluster == args_.cluster)
+        return FollowCampaign(session_, {.id = open.id}).value_or(Exit::kError);
+    }
+    return exit;
+  }
+
+  Session& session_;
+  const PlanArgs& args_;
+  const GoalCommand& command_;
+  v1::FindRouteResponse route_;
+  bool is_first_ = true;
+};
+
+}  // namespace
+
+Exit ReachGoal(Session& session, const PlanArgs& args, const GoalCommand& command) {
+  return RouteFollower(session, args, command).Run();
+}
+
+bool MayContinue(Session& session, const PlanArgs& args) {
+  return args.may_continue || (!args.yes && session.env().CanAsk());
+}
+
+void AddContinue(ArgParser* sub, bool& may_continue) {
+  sub->add_flag("--continue", may_continue,
+                "With --yes: also resume or end a paused rollout, and start stopped nodes");
+}
+
+}  // namespace drover::cli

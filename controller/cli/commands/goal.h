@@ -1,0 +1,31 @@
+// Takes the steps of the controller's route until a command's goal is met.
+#ifndef DROVER_CONTROLLER_CLI_COMMANDS_GOAL_H_
+#define DROVER_CONTROLLER_CLI_COMMANDS_GOAL_H_
+
+#include <functional>
+#include <string>
+
+#include "controller/cli/commands/plan_args.h"
+#include "controller/cli/session.h"
+
+namespace drover::cli {
+
+struct GoalCommand {
+  v1::FindRouteRequest request;
+  std::string typed;  // without --yes and --continue
+  // Makes the plan of this route, and runs it. Without a route, the command does what it can alone.
+  // `is_first` is false after a preliminary step.
+  std::function<Exit(const v1::FindRouteResponse* route, bool is_first)> plan;
+};
+
+// Of `args` it reads the cluster, the waivers, --yes, --continue and --detach.
+Exit ReachGoal(Session& session, const PlanArgs& args, const GoalCommand& command);
+
+// Whether the owner can be asked about a paused rollout, or has answered with --continue.
+bool MayContinue(Session& session, const PlanArgs& args);
+
+void AddContinue(ArgParser* sub, bool& may_continue);
+
+}  // namespace drover::cli
+
+#endif  // DROVER_CONTROLLER_CLI_COMMANDS_GOAL_H_

@@ -1,0 +1,114 @@
+#include "controller/rollout/rollback/choice.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/gate/membership.h"
+#include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/planning/planned_members.h"
+#include "controller/rollout/rollback/current_nodes.h"
+#include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/rollback/undo_refusal.h"
+#include "controller/rollout/step.h"
+
+namespace drover::rollout {
+namespace {
+
+// After an attempt that has emptied the nodes, their versions no longer say whether they have the
+// data.
+StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string& id, int wanted) {
+  const auto last = std::ranges::find_if(history.rollouts(), [&id](const Rollout& one) {
+    return one.plan->undo && one.plan->undo->rollout == id && NewImageRan(one);
+  });
+  if (last == history.rollouts().end() || last->plan->Reverts() || wanted > 1) return wanted;
+  const std::string attempt = last->id.str();
+  const std::string again = "drover rollback " + last->plan->spec.name;
+  if (!LacksSnapshotData(*last)) {
+    if (last->plan->undo->tier != 3 || last->phase != Phase::kPaused) return wanted;
+    // Clients may have written to the restored indexes, so starting over is the owner's choice.
+    return FailedPrecondition("rollback " + attempt +
+                              " has restored the snapshot, and is paused. " +
+                              "To finish it: " + again + " --continue");
+  }
+  if (wanted == 0) return 3;
+  return FailedPrecondition("rollback " + attempt +
+                            " has started the nodes on empty volumes, so there are no replicas. "
+                            "To restore the snapshot: " +
+                            again);
+}
+
+bool HasNothingToUndo(const Rollout& upgrade, const World* world) {
+  if (world != nullptr) {
+    const Rollout now = WithCurrentNodes(upgrade, CurrentFile(*upgrade.plan, *world), *world);
+    return UpgradedMembers(now, world->cluster_error.empty() ? &world->cluster : nullptr).empty();
+  }
+  const bool saw_old_version = upgrade.prospects.rollback_tier == 0;
+  return std::ranges::all_of(upgrade.members, [&](const MemberState& node) {
+    return !node.NewImageRan() || (saw_old_version && node.version == upgrade.plan->from_version);
+  });
+}
+
+}  // namespace
+
+bool NeedsOnlyAbort(const Rollout& upgrade) {
+  const Plan& plan = *upgrade.plan;
+  return !HasEnded(upgrade.phase) && plan.ChangesVersion() && !plan.undo && !NewImageRan(upgrade);
+}
+
+StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std::string& id,
+                                        int wanted, const World* world,
+                                        const std::set<std::string>& deleted) {
+  const Rollout* stored = history.Find(id);
+  if (stored == nullptr) return NotFound("there is no rollout " + id);
+  DROVER_RETURN_IF_ERROR(history.CheckOrder(id, world, deleted));
+  RollbackChoice choice{history.WithLaterChanges(*stored)};
+  Rollout& upgrade = choice.upgrade;
+  DROVER_ASSIGN_OR_RETURN(const int tier, TierAfterAttempts(history, id, wanted));
+  DROVER_RETURN_IF_ERROR(CheckUndoable(upgrade));
+  if (tier == 0 && HasNothingToUndo(upgrade, world)) {
+    choice.tier = 0;
+  } else if (world == nullptr) {
+    choice.tier = tier > 1 ? FindWayBack(upgrade, nullptr, tier).tier : ExpectedTier(upgrade);
+    const bool lacks_snapshot = choice.tier == 3 && upgrade.prospects.rollback_tier == kNoTier;
+    if (choice.tier == kNoTier || lacks_snapshot)
+      return FailedPrecondition("rollout " + id + " has no rollback");
+  } else {
+    DROVER_ASSIGN_OR_RETURN(choice.request, UndoRequest(upgrade, tier, *world));
+    choice.tier = choice.request.tier;
+    if (choice.tier == 3) upgrade = history.WithSnapshotInventory(upgrade);
+    TakeRepositoriesOfAttempts(history.rollouts(), &upgrade);
+  }
+  return choice;
+}
+
+std::optional<Rollout> UpgradeByHand(const ClusterSpec& spec, const World& world) {
+  const std::vector<NodeView>& nodes = world.cluster.nodes;
+  const std::optional<Version> oldest = LowestVersion(world.cluster);
+  const auto newest = std::ranges::max_element(
+      nodes, {}, [](const NodeView& node) { return ParseVersion(node.version); });
+  if (!oldest || oldest->ToString() == newest->version) return std::nullopt;
+  Plan plan;
+  plan.id = PlanId(spec.name);
+  plan.spec = spec;
+  plan.from_version = oldest->ToString();
+  plan.request.cluster = spec.name;
+  plan.request.to_version = newest->version;
+  plan.request.from_files = spec.external_files;
+  plan.backup = Backup::kNone;
+  plan.mixed_versions = true;
+  plan.observed_nodes = static_cast<int>(spec.members.size());
+  plan.fingerprint = Fingerprint(spec, world);
+  const std::vector<Match> matches = MatchMembers(spec, world);
+  for (const Match& match : matches)
+    plan.members.push_back(ToPlanned(match, plan.request, world.cluster));
+  Rollout upgrade = NewRollout(std::make_shared<const Plan>(std::move(plan)), world.at);
+  upgrade.phase = Phase::kAborted;
+  for (size_t i = 0; i < matches.size(); ++i) {
+    if (matches[i].node != nullptr && matches[i].node->version != upgrade.plan->from_version)
+      upgrade.members[i].node.NewImageSeen();
+  }
+  return upgrade;
+}
+
+}  // namespace drover::rollout

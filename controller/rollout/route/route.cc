@@ -1,0 +1,398 @@
+#include "controller/rollout/route/route.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "common/base/version_range.h"
+#include "common/base/words.h"
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/control.h"
+#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/route/same_goal.h"
+#include "controller/rollout/route/situation.h"
+
+namespace drover::rollout {
+namespace {
+
+using Nodes = std::vector<const NodeSituation*>;
+
+bool IsSameMinor(const Version& one, const Version& other) {
+  return one.major == other.major && one.minor == other.minor;
+}
+
+// "os-1 is stopped; os-2 has exited with code 1. "
+std::string DescribeStates(const Nodes& nodes) {
+  constexpr size_t kMostStates = 3;
+  std::vector<std::string> states;
+  for (const NodeSituation* node : nodes) states.push_back(node->name + " " + node->state);
+  if (states.size() > kMostStates) return std::to_string(states.size()) + " nodes are down. ";
+  return states.empty() ? "" : Joined(states, "; ") + ". ";
+}
+
+class Router {
+ public:
+  Router(const Situation& situation, const PlanRequest& goal, const std::string& by)
+      : s_(situation), open_(situation.open), goal_(goal), by_(by) {}
+
+  [[nodiscard]] Route Forward() const {
+    if (IsWorking()) return AwaitOpenRollout();
+    if (s_.emptied) return Decide(kEmptied, s_.emptied->rollback);
+    if (const auto held = Held()) return *held;
+    if (IsSame() && CanResume()) return Resume();
+    if (const auto gone = HostsGone()) return *gone;
+    const Nodes down = Where(&NodeSituation::is_down);
+    if (const auto decision = ChoiceOfData(down)) return *decision;
+    if (down.empty() && HasReachedGoal()) return open_ == nullptr ? Route() : Abort();
+    if (CanAdopt(down, target_)) return Adopt(down);
+    if (!down.empty()) return StartFirst(down, /*may_replace=*/true);
+    if (s_.Oldest() != s_.Newest() && target_ > s_.Newest() && goal_.kind == Kind::kUpgrade)
+      return FinishFirst();
+    return EndingOpen({});
+  }
+
+  [[nodiscard]] Route Back() const {
+    if (IsWorking()) return AwaitOpenRollout();
+    if (open_ != nullptr && open_->plan->request.drain) return *Held();
+    if (IsSame() && HasOnlyToFinish() && CanResume()) return Resume();
+    const Nodes down = Where(&NodeSituation::is_down);
+    const bool rebuilds = s_.rollback_tier == 1 || s_.upgrade == nullptr;
+    if (const auto gone = HostsGone(); gone && !rebuilds) return *gone;
+    if (s_.rollback_tier != 0) {
+      const Nodes old = StoppedOldNodes();
+      return old.empty() ? PlanRollback() : StartFirst(old, /*may_replace=*/false);
+    }
+    // Its abort starts the nodes that it has stopped.
+    if (open_ != nullptr && open_ == s_.upgrade) return {.is_preliminary = !down.empty()};
+    if (s_.upgrade == nullptr && WasUpgradedByHand()) return PlanRollback();
+    if (!down.empty()) return StartFirst(down, /*may_replace=*/false);
+    if (open_ != nullptr && open_->plan->undo) return Abort();
+    const bool was_upgraded = s_.history->LastUpgrade() != nullptr;
+    return {.step = RouteStep::kNone,
+            .text = s_.cluster + " runs " + s_.Oldest().value_or(Version()).ToString() +
+                    (was_upgraded ? "; its last upgrade is already undone."
+                                  : ". Drover has not upgraded it, so it has no backup from "
+                                    "just before that version.")};
+  }
+
+  [[nodiscard]] Route Repair() const {
+    if (IsWorking()) return IsSame() ? AwaitOpenRollout() : Decide(DescribeWait(), OpenId());
+    if (const auto gone = HostsGone()) return *gone;
+    if (IsSame()) return CanResume() ? Resume() : EndingOpen({.step = RouteStep::kRepair});
+    const Nodes failed = Where([this](const auto& node) { return HasFailedOnUpgrade(node); });
+    if (open_ == nullptr && failed.empty()) return {.step = RouteStep::kRepair};
+    const Nodes stopped = Where([this](const NodeSituation& node) {
+      const bool is_kept_down = node.progress != nullptr && node.IsStoppedByRollout() &&
+                                (open_->plan->StopsAll() || node.progress->failure);
+      return node.is_down && !node.has_failed && !is_kept_down && !HasFailedOnUpgrade(node);
+    });
+    if (!stopped.empty() && !Held() && s_.half_replaced == nullptr) {
+      Route route = StartFirst(stopped, /*may_replace=*/false);
+      route.is_preliminary = false;
+      route.needs_continue = open_ != nullptr;
+      return route;
+    }
+    if (!failed.empty()) {
+      return Decide(failed.front()->name + " has failed on " + failed.front()->image +
+                        ", so a repair does not start that image again.",
+                    open_ == nullptr ? s_.upgrade->id.str() : OpenId());
+    }
+    const bool all_serve = s_.answers && Where(&NodeSituation::is_down).empty();
+    return Decide((all_serve ? "Every node serves. " : "") + DescribeOpen(), OpenId());
+  }
+
+ private:
+  static constexpr char kEmptied[] =
+      "A rollback has emptied the cluster, and has not restored the snapshot. Decide which data it "
+      "gets.";
+
+  [[nodiscard]] Nodes Where(const std::function<bool(const NodeSituation&)>& matches) const {
+    Nodes nodes;
+    for (const NodeSituation& node : s_.nodes) {
+      if (matches(node)) nodes.push_back(&node);
+    }
+    return nodes;
+  }
+
+  [[nodiscard]] std::string OpenId() const { return open_->id.str(); }
+  [[nodiscard]] bool IsSame() const { return open_ != nullptr && HasGoal(*open_->plan, goal_); }
+
+  // A cleanup may wait without end for a node that is down, so a new plan can take it over.
+  [[nodiscard]] bool IsWorking() const {
+    if (open_ == nullptr || open_->phase == Phase::kPaused) return false;
+    return IsPausing(*open_) || !CanAsk(*open_, Request::kHandOver).ok() ||
+           Where(&NodeSituation::has_failed).empty();
+  }
+
+  // "Upgrade 7f3c9a1e to 2.19.4 is paused."
+  [[nodiscard]] std::string DescribeOpen() const {
+    const Plan& plan = *open_->plan;
+    const std::string kind = plan.Reverts()             ? "Revert "
+                             : plan.undo                ? "Rollback "
+                             : plan.request.repair      ? "Repair "
+                             : plan.request.backup_only ? "Backup "
+                             : plan.ChangesVersion()    ? "Upgrade "
+                                                        : "Restart ";
+    const Hold* hold = FindHold(*open_, PauseCause::kOperator);
+    const std::string state = open_->phase == Phase::kRestoring       ? " is cleaning up"
+                              : open_->phase != Phase::kPaused        ? " is running"
+                              : hold != nullptr && !hold->by.empty()  ? " was paused by " + hold->by
+                              : HasHold(*open_, PauseCause::kFailure) ? " is paused after a failure"
+                                                                      : " is paused";
+    return kind + OpenId() + (plan.ChangesVersion() ? " to " + plan.Target() : "") + state + ".";
+  }
+
+  [[nodiscard]] std::string DescribeWait() const {
+    const auto node =
+        std::ranges::find_if(open_->members, [](const auto& one) { return one.wait.has_value(); });
+    const std::optional<Wait>& wait = node == open_->members.end() ? open_->wait : node->wait;
+    return DescribeOpen() + (wait ? " It waits for " + wait->reason + "." : "");
+  }
+
+  static Route Decide(std::string text, std::string choices_of = "") {
+    return {
+        .step = RouteStep::kDecision, .text = std::move(text), .choices_of = std::move(choices_of)};
+  }
+
+  [[nodiscard]] Route AwaitOpenRollout() const {
+    const bool is_ending = open_->phase == Phase::kRestoring || PauseAsked(*open_);
+    const Nodes stopped = Where([](const NodeSituation& node) {
+      return node.is_down && !node.has_failed && !node.IsStoppedByRollout();
+    });
+    const bool is_same = IsSame();
+    if (is_same && open_->phase != Phase::kRestoring && (is_ending || stopped.empty()))
+      return {.step = RouteStep::kAttach, .text = DescribeOpen()};
+    if (open_->plan->request.drain) return *Held();
+    const bool is_repair = open_->plan->request.repair;
+    if (!is_same && !is_ending && !is_repair && goal_.kind != Kind::kRollback)
+      return Decide(DescribeOpen() + " It has to finish or pause first.", OpenId());
+    const bool only_waits = is_ending || is_repair;
+    return {.step = only_waits ? RouteStep::kAttach : RouteStep::kPause,
+            .text = DescribeOpen() + " " + DescribeStates(stopped) +
+                    (only_waits ? "Drover first waits for it." : "Drover first pauses it."),
+            .is_preliminary = true,
+            .needs_continue = true};
+  }
+
+  // No command with a goal releases these holds.
+  [[nodiscard]] std::optional<Route> Held() const {
+    if (open_ == nullptr) return std::nullopt;
+    if (const auto& drain = open_->plan->request.drain)
+      return Decide("Host " + drain->host + " is in maintenance.", OpenId());
+    if (!AwaitsApproval(*open_) && !HasHold(*open_, PauseCause::kCampaign)) return std::nullopt;
+    return Decide(DescribeOpen() + (AwaitsApproval(*open_) ? " It needs an approval."
+                                                           : " Its campaign holds it."),
+                  OpenId());
+  }
+
+  [[nodiscard]] std::optional<Route> HostsGone() const {
+    const Nodes gone = Where(std::not_fn(&NodeSituation::has_agent));
+    if (gone.empty()) return std::nullopt;
+    const std::string& host = gone.front()->member.host;
+    return Decide(
+        "The agent of host " + host + " is not connected. Decide whether the host " +
+        "comes back. If it does, start it and its agent. If it is gone for good, remove " +
+        Place(gone.front()->member) +
+        " from the members in the cluster file, and run: " + "drover cluster apply FILE");
+  }
+
+  [[nodiscard]] std::optional<Route> ChoiceOfData(const Nodes& down) const {
+    if (s_.half_replaced != nullptr && !down.empty()) {
+      return Decide(
+          "Rollout " + s_.half_replaced->id.str() +
+              " has replaced only a part of the data. Decide which data the cluster gets.",
+          s_.half_replaced->id.str());
+    }
+    if (goal_.kind == Kind::kRestart) {
+      const bool is_in_upgrade = open_ != nullptr && open_->plan->ChangesVersion() &&
+                                 !open_->plan->request.repair && NewImageRan(*open_);
+      return is_in_upgrade ? std::optional(Decide(DescribeOpen(), OpenId())) : std::nullopt;
+    }
+    const Nodes newer = Where([this](const auto& node) { return node.version > target_; });
+    if (!target_ || newer.empty()) return std::nullopt;
+    const std::string newest = s_.Newest().value_or(Version()).ToString();
+    const std::string text = newer.front()->name + " has run " + newest + ", and " +
+                             goal_.to_version + " cannot open its data. ";
+    if (s_.rollback_tier > 0 && s_.upgrade->plan->from_version == goal_.to_version)
+      return Decide(text + "Only a rollback leads back.", s_.upgrade->id.str());
+    if (newer.size() == s_.nodes.size() && down.empty()) return std::nullopt;  // for P8
+    return Decide(text + "To go on with that version: drover upgrade " + s_.cluster + " --to " +
+                  newest);
+  }
+
+  // Whether the cluster is as the paused rollout expects it. If not, a new plan is safer.
+  [[nodiscard]] bool CanResume() const {
+    const Plan& plan = *open_->plan;
+    const auto is_waived = [&plan](const Waiver& one) { return plan.request.Waives(one.check); };
+    const auto fits = [](const NodeSituation& node) {
+      if (node.progress == nullptr) return !node.is_down;
+      const bool is_done = node.progress->step == MemberStep::kDone;
+      const auto is_planned = [&](const std::string& image) {
+        return image.empty() || image == node.planned->to_image ||
+               (!is_done && image == node.planned->from_image);
+      };
+      return !node.progress->skipped && (node.has_agent || is_done) && is_planned(node.image) &&
+             is_planned(node.file_image) && (!node.is_down || node.IsStoppedByRollout());
+    };
+    return open_->phase == Phase::kPaused && !Held() && !s_.lacks_snapshot &&
+           std::ranges::all_of(goal_.waivers, is_waived) && std::ranges::all_of(s_.nodes, fits);
+  }
+
+  [[nodiscard]] Route WithConsent(Route route) const {
+    const Hold* hold = FindHold(*open_, PauseCause::kOperator);
+    route.needs_continue = true;
+    route.needs_person = hold != nullptr && !hold->by.empty() && hold->by != by_;
+    return route;
+  }
+
+  [[nodiscard]] Route Resume() const {
+    const bool retries = HasHold(*open_, PauseCause::kFailure);
+    return WithConsent(
+        {.step = RouteStep::kResume,
+         .text = DescribeOpen() + (retries ? " Drover tries it again." : " Drover resumes it.")});
+  }
+
+  [[nodiscard]] Route Abort() const {
+    return WithConsent(
+        {.step = RouteStep::kAbort,
+         .text = DescribeOpen() + " It has no node left to change, so Drover ends it.",
+         .is_preliminary = true});
+  }
+
+  [[nodiscard]] Route EndingOpen(Route route) const {
+    if (open_ == nullptr) return route;
+    route.text = DescribeOpen() + " " + route.text + "The new plan ends it.";
+    return WithConsent(std::move(route));
+  }
+
+  [[nodiscard]] bool HasReachedGoal() const {
+    const auto has_goal = [this](const NodeSituation& node) {
+      return node.version == target_ && (goal_.image.empty() || node.image == goal_.image);
+    };
+    return goal_.kind == Kind::kUpgrade && s_.answers && std::ranges::all_of(s_.nodes, has_goal);
+  }
+
+  // A rolling upgrade needs a cluster that serves.
+  [[nodiscard]] bool CanAdopt(const Nodes& down, const std::optional<Version>& target) const {
+    if (!s_.first_snapshot || !target || goal_.kind != Kind::kUpgrade || goal_.own_backup)
+      return false;
+    const std::optional<Version> first = ParseVersion(s_.first_snapshot->to_version);
+    return s_.answers && 2 * down.size() < s_.nodes.size() && first && target >= first &&
+           IsSameMinor(*first, *target);
+  }
+
+  [[nodiscard]] Route Adopt(const Nodes& down) const {
+    return EndingOpen({.text = DescribeStates(down),
+                       .needs_continue = !down.empty(),
+                       .to_version = goal_.to_version,
+                       .image = goal_.image,
+                       .adopt = true});
+  }
+
+  // A cluster gets no third version, except for a newer patch in place of its newest one.
+  [[nodiscard]] Route FinishFirst() const {
+    const std::string newest = s_.Newest().value_or(Version()).ToString();
+    const Nodes done = Where([this](const auto& node) { return node.version == s_.Newest(); });
+    Route route = EndingOpen({.text = "Drover first finishes the upgrade to " + newest + ". ",
+                              .is_preliminary = true,
+                              .needs_continue = true,
+                              .to_version = newest,
+                              .image = goal_.from_files ? "" : done.front()->image});
+    route.adopt = CanAdopt({}, s_.Newest());
+    return route;
+  }
+
+  [[nodiscard]] bool HasFailedOnUpgrade(const NodeSituation& node) const {
+    if (s_.upgrade == nullptr || s_.upgrade->plan->request.repair || !node.is_down ||
+        s_.upgrade->phase == Phase::kSucceeded || node.image != node.file_image)
+      return false;
+    for (size_t i = 0; i < s_.upgrade->members.size(); ++i) {
+      const PlannedMember& planned = s_.upgrade->plan->members[i];
+      const auto& failure = s_.upgrade->members[i].failure;
+      if (planned.host == node.member.host && planned.service == node.member.service &&
+          planned.to_image == node.image && failure && health::IsFaultOfContainer(failure->cause))
+        return true;
+    }
+    return false;
+  }
+
+  // The image of the goal, if nodes that are down need it. Otherwise they start on their own
+  // version, so that the upgrade gets its checks and its backup.
+  [[nodiscard]] std::string Replacement(const Nodes& down) const {
+    const std::optional<Version> newest = s_.Newest();
+    const std::optional<Version> target = goal_.kind == Kind::kRestart ? newest : target_;
+    if (!newest || !target || goal_.from_files || !IsSameMinor(*newest, *target)) return "";
+    const bool has_failed = std::ranges::any_of(down, [&](const NodeSituation* node) {
+      return node->version == newest && (node->has_failed || HasFailedOnUpgrade(*node));
+    });
+    const bool is_upgraded = s_.upgrade != nullptr || newest != s_.Oldest();
+    if (target != newest && !(has_failed && is_upgraded)) return "";
+    if (!goal_.image.empty() || target == newest) return goal_.image;
+    return WithTag(down.front()->file_image, goal_.to_version);
+  }
+
+  [[nodiscard]] Route StartFirst(const Nodes& nodes, bool may_replace) const {
+    Route route{.step = RouteStep::kRepair, .is_preliminary = true, .needs_continue = true};
+    if (may_replace) route.image = Replacement(nodes);
+    if (!route.image.empty()) {
+      route.to_version = goal_.kind == Kind::kRestart ? s_.Newest().value_or(Version()).ToString()
+                                                      : goal_.to_version;
+    }
+    for (const NodeSituation* node : nodes) route.members.push_back(Place(node->member));
+    route.text = DescribeStates(nodes) + "Drover " + (goal_.repair ? "" : "first ") + "starts " +
+                 (nodes.size() == 1 ? nodes.front()->name : "these nodes") +
+                 (route.image.empty() ? ". " : " on " + route.image + ". ");
+    return EndingOpen(std::move(route));
+  }
+
+  // A new plan would replace the data again, and lose what clients have written since.
+  [[nodiscard]] bool HasOnlyToFinish() const {
+    return s_.half_replaced == nullptr && !LacksSnapshotData(*open_) &&
+           (s_.rollback_tier <= 0 || (open_->plan->StopsAll() && NewImageRan(*open_)));
+  }
+
+  // With them, the upgraded nodes may be rebuilt from replicas, which loses nothing.
+  [[nodiscard]] Nodes StoppedOldNodes() const {
+    const Plan& upgrade = *s_.upgrade->plan;
+    const auto is_old = [&upgrade](const NodeSituation& node) {
+      return node.version == ParseVersion(upgrade.from_version) && !node.has_failed;
+    };
+    const bool has_replaced_data = open_ != nullptr && open_->plan->undo && NewImageRan(*open_);
+    if (upgrade.StopsAll() || s_.emptied || s_.half_replaced != nullptr || has_replaced_data ||
+        2 * Where(is_old).size() <= s_.nodes.size())
+      return {};
+    return Where([&](const NodeSituation& node) { return node.is_down && is_old(node); });
+  }
+
+  [[nodiscard]] bool WasUpgradedByHand() const {
+    const Rollout* last = s_.history->LastUpgrade();
+    return s_.Oldest() != s_.Newest() ||
+           (last != nullptr && s_.Newest() > ParseVersion(last->plan->from_version));
+  }
+
+  // A rollback has always ended its upgrade, its earlier attempts and a repair.
+  [[nodiscard]] Route PlanRollback() const {
+    const bool ends_anyway =
+        open_ == nullptr || open_ == s_.upgrade || open_->plan->undo || open_->plan->request.repair;
+    return ends_anyway ? Route() : EndingOpen({});
+  }
+
+  const Situation& s_;
+  const Rollout* const open_;
+  const PlanRequest& goal_;
+  const std::string& by_;
+  const std::optional<Version> target_ = ParseVersion(goal_.to_version);
+};
+
+}  // namespace
+
+Route FindRoute(const Situation& situation, const PlanRequest& goal, const std::string& by) {
+  const Router router(situation, goal, by);
+  Route route = goal.repair                    ? router.Repair()
+                : goal.kind == Kind::kRollback ? router.Back()
+                                               : router.Forward();
+  if (route.text.ends_with(' ')) route.text.pop_back();
+  if (situation.open != nullptr) route.rollout = situation.open->id.str();
+  return route;
+}
+
+}  // namespace drover::rollout

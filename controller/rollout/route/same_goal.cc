@@ -1,0 +1,58 @@
+#include "controller/rollout/route/same_goal.h"
+
+#include <algorithm>
+
+#include "common/base/version_range.h"
+#include "controller/rollout/planning/versions/releases.h"
+
+namespace drover::rollout {
+namespace {
+
+bool IsInRange(const std::string& range, const std::optional<Version>& from,
+               const std::optional<Version>& version) {
+  if (!version || !IsVersionRange(range)) return version && version == ParseVersion(range);
+  return from && !VersionsInRange({*version}, range, *from).empty();
+}
+
+std::optional<Version> VersionOfTag(const std::string& image) {
+  const std::optional<VersionTag> tag = ParseVersionTag(image);
+  return tag ? std::optional(tag->version) : std::nullopt;
+}
+
+}  // namespace
+
+bool NamesTarget(const std::string& to, const Plan& plan) {
+  const std::string& last = plan.request.final_version;
+  const auto has_tag = [&to](const PlannedMember& node) {
+    return node.from_image != node.to_image &&
+           IsInRange(to, VersionOfTag(node.from_image), VersionOfTag(node.to_image));
+  };
+  const std::optional<Version> from = ParseVersion(plan.from_version);
+  if (!last.empty()) return IsInRange(to, from, ParseVersion(last));
+  return IsInRange(to, from, ParseVersion(plan.Target())) ||
+         std::ranges::any_of(plan.members, has_tag);
+}
+
+bool HasGoal(const Plan& plan, const PlanRequest& goal) {
+  const PlanRequest& open = plan.request;
+  if (goal.repair || open.repair) return goal.repair && open.repair && !open.restored;
+  if (goal.kind == Kind::kRollback || plan.undo)
+    return goal.kind == Kind::kRollback && plan.undo && !plan.Reverts();
+  if (open.KeepsContainers() || open.from_files != goal.from_files) return false;
+  // An upgrade to another image of the running version is planned as a restart.
+  if (goal.kind == Kind::kUpgrade ? !open.HasTarget() : plan.ChangesVersion()) return false;
+  if (!goal.to_version.empty() && !NamesTarget(goal.to_version, plan)) return false;
+  const auto is_planned = [&plan](const std::string& name) {
+    return std::ranges::count(plan.members, name, &PlannedMember::name) > 0;
+  };
+  if (goal.members.empty() ? !open.members.empty() && !open.from_files
+                           : !std::ranges::all_of(goal.members, is_planned))
+    return false;
+  // Without an image, a restart keeps the one in the files, and an upgrade names only a version.
+  if (goal.image.empty()) return goal.kind == Kind::kUpgrade || open.image.empty();
+  return goal.image == open.image_pattern ||
+         std::ranges::count(plan.members, FillVersion(goal.image, plan.Target()),
+                            &PlannedMember::to_image) > 0;
+}
+
+}  // namespace drover::rollout

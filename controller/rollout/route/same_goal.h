@@ -1,0 +1,19 @@
+// Whether a command asks for what a rollout already does.
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_GOAL_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_GOAL_H_
+
+#include <string>
+
+#include "controller/rollout/planning/plan.h"
+
+namespace drover::rollout {
+
+// Whether `to`, as typed after --to, means the target of the plan: as a version, as a range or as
+// a vendor's tag.
+bool NamesTarget(const std::string& to, const Plan& plan);
+
+bool HasGoal(const Plan& plan, const PlanRequest& goal);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_GOAL_H_

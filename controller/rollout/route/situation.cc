@@ -1,0 +1,128 @@
+#include "controller/rollout/route/situation.h"
+
+#include <algorithm>
+
+#include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/planning/versions/releases.h"
+#include "controller/rollout/repair/diagnosis.h"
+#include "controller/rollout/rollback/choice.h"
+
+namespace drover::rollout {
+namespace {
+
+// Between two such crashes, a node serves too briefly for the checks and gates of a rollout.
+bool KeepsCrashing(const health::NodeHealth& health, const ContainerView& container, Time now) {
+  constexpr Millis kShortRun = std::chrono::minutes(2);
+  return health::IsFaultOfContainer(health.cause) && container.restart_count > 1 &&
+         now - container.started_at < kShortRun;
+}
+
+NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& world) {
+  NodeSituation node{*match.spec, match.expected_name.empty() ? match.Name() : match.expected_name};
+  node.has_agent = match.host != nullptr && match.host->connected;
+  if (match.node != nullptr) node.version = ParseVersion(match.node->version);
+  if (match.service == nullptr) return node;
+  ServiceView service = *match.service;
+  if (service.node != nullptr) {
+    service.container = ContainerWithFacts(service);
+    if (!node.version) node.version = ParseVersion(service.node->version);
+  }
+  match.service = &service;
+  const health::NodeHealth health = HealthOf(match, spec, world);
+  node.is_down = (health.needs_start && match.node == nullptr) ||
+                 (service.container && KeepsCrashing(health, *service.container, world.at));
+  node.has_failed = node.is_down && health.HasFault();
+  node.state = health.what;
+  node.file_image = service.image;
+  if (service.container) node.image = service.container->image;
+  return node;
+}
+
+void AddProgress(const Rollout& open, NodeSituation* node) {
+  for (size_t i = 0; i < open.members.size(); ++i) {
+    const PlannedMember& planned = open.plan->members[i];
+    if (Place({planned.host, planned.project, planned.service, ""}) != Place(node->member))
+      continue;
+    node->planned = &planned;
+    node->progress = &open.members[i];
+  }
+}
+
+const Rollout* FindHalfReplaced(const UpgradeHistory& history) {
+  const auto last = std::ranges::find_if(history.rollouts(), NewImageRan);
+  if (last == history.rollouts().end() || !last->plan->undo) return nullptr;
+  for (size_t i = 0; i < last->members.size(); ++i) {
+    const MemberState& node = last->members[i];
+    if (AwaitsReplacement(last->plan->members[i], node) &&
+        (last->plan->StopsAll() || node.node.volume_changed()))
+      return &*last;
+  }
+  return nullptr;
+}
+
+// Without a record of its rollout, only mixed versions show that the upgrade is not finished.
+bool IsUnfinishedUpgrade(const SnapshotView& snapshot, const Situation& situation) {
+  const SnapshotOrigin& origin = *snapshot.origin;
+  const std::optional<Version> from = ParseVersion(origin.from_version);
+  if (origin.from_version == origin.to_version || situation.Oldest() < from ||
+      situation.Newest() <= from)
+    return false;
+  if (situation.history->Find(origin.rollout) == nullptr) {
+    return situation.Oldest() == from && situation.Newest() == ParseVersion(origin.to_version);
+  }
+  const Rollout* upgrade = situation.upgrade;
+  return upgrade != nullptr && upgrade->phase != Phase::kSucceeded &&
+         upgrade->SnapshotName() == snapshot.name;
+}
+
+int RollbackTier(const Situation& situation, const World& world) {
+  if (situation.upgrade == nullptr) return 0;
+  const auto choice = ChooseRollback(*situation.history, situation.upgrade->id.str(), 0, &world);
+  return choice.ok() ? choice->tier.value_or(kNoTier) : kNoTier;
+}
+
+}  // namespace
+
+std::optional<Version> Situation::Oldest() const {
+  std::optional<Version> oldest;
+  for (const NodeSituation& node : nodes) {
+    if (node.version && (!oldest || node.version < oldest)) oldest = node.version;
+  }
+  return oldest;
+}
+
+std::optional<Version> Situation::Newest() const {
+  std::optional<Version> newest;
+  for (const NodeSituation& node : nodes) newest = std::max(newest, node.version);
+  return newest;
+}
+
+Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
+                        const World& world) {
+  Situation situation{.cluster = spec.name, .history = &history};
+  for (const Rollout& one : history.rollouts()) {
+    if (!HasEnded(one.phase)) situation.open = &one;
+  }
+  if (const Rollout* last = history.LastUpgrade();
+      last != nullptr && history.UndoneBy(last->id.str()) == nullptr)
+    situation.upgrade = last;
+  situation.half_replaced = FindHalfReplaced(history);
+  situation.emptied = world.unfinished_restore;
+  situation.answers = world.cluster_error.empty();
+  for (const Match& match : MatchMembers(spec, world)) {
+    situation.nodes.push_back(DescribeNode(match, spec, world));
+    if (situation.open != nullptr) AddProgress(*situation.open, &situation.nodes.back());
+  }
+  const std::optional<SnapshotView>& newest = world.adoptable;
+  if (newest && newest->origin && IsUnfinishedUpgrade(*newest, situation))
+    situation.first_snapshot = newest->origin;
+  if (const Rollout* open = situation.open; open != nullptr && !open->plan->undo) {
+    situation.lacks_snapshot = situation.answers && world.adoptable_error.empty() &&
+                               open->snapshot_done && !open->plan->snapshot.empty() &&
+                               (!newest || newest->name != open->SnapshotName());
+  }
+  situation.rollback_tier = RollbackTier(situation, world);
+  return situation;
+}
+
+}  // namespace drover::rollout

@@ -1,0 +1,59 @@
+// What the history and a fresh observation say about a cluster, before a command acts on it.
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROUTE_SITUATION_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROUTE_SITUATION_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "controller/rollout/rollback/upgrade_history.h"
+
+namespace drover::rollout {
+
+struct NodeSituation {
+  MemberSpec member;
+  std::string name = {};
+  bool has_agent = false;
+  bool is_down = false;     // also between two crashes
+  bool has_failed = false;  // it is down, and nobody has stopped it
+  std::string state = {};   // follows its name: "is stopped"
+  // That it runs, or that has last written its data.
+  std::optional<Version> version = std::nullopt;
+  std::string image = {}, file_image = {};  // of its container, and in its Compose file
+  // In the open rollout; null if that does not include it.
+  const PlannedMember* planned = nullptr;
+  const MemberState* progress = nullptr;
+
+  // The open rollout has stopped it, and starts it again when it continues.
+  [[nodiscard]] bool IsStoppedByRollout() const {
+    return progress != nullptr && !progress->skipped && progress->step != MemberStep::kDone &&
+           (progress->node.stopped() || progress->failure);
+  }
+};
+
+// The pointers are into the history, and null if there is no such rollout.
+struct Situation {
+  std::string cluster;
+  const UpgradeHistory* history = nullptr;
+  const Rollout* open = nullptr;
+  const Rollout* upgrade = nullptr;  // the last one, unless it was rolled back
+  // A rollback or a revert that has replaced only a part of the data.
+  const Rollout* half_replaced = nullptr;
+  std::optional<UnfinishedRestore> emptied = std::nullopt;
+  bool answers = false;
+  std::vector<NodeSituation> nodes = {};
+  // The snapshot from before an upgrade that has changed some nodes, and is not finished.
+  std::optional<SnapshotOrigin> first_snapshot = std::nullopt;
+  bool lacks_snapshot = false;  // that of the open rollout is gone
+  int rollback_tier = 0;        // of `upgrade`; kNoTier if it has no rollback
+
+  [[nodiscard]] std::optional<Version> Oldest() const;
+  [[nodiscard]] std::optional<Version> Newest() const;
+};
+
+// `world` was observed as for a repair, and with the newest snapshot.
+Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec, const World& world);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROUTE_SITUATION_H_
