@@ -154,6 +154,21 @@ class SteerTest(PageTest):
         self.browser.see("Changes since the plan was created")
         self.assertEqual("Check again", self.browser.text(".actions"))
 
+    def test_a_plan_follows_the_route(self):
+        paused = self.world.data["rollouts"][0]
+        self.world.route = {"step": "ROUTE_STEP_PLAN", "rollout": paused}
+        self.go("cluster/audit")
+        self.browser.click("Plan a restart")
+        self.browser.see("Start the restart")
+        self.assertEqual(paused["id"], self.made("RolloutService/CreatePlan")[-1]["ends"])
+        self.world.route = {"step": "ROUTE_STEP_DECISION", "text": "Decide.", "choices": [{"command": "drover rollback audit"}]}
+        self.go("cluster/audit")
+        self.browser.click("Plan a restart")
+        self.browser.see("Decide. Run: drover rollback audit")
+        self.world.route = {"step": "ROUTE_STEP_RESUME", "rollout": paused}
+        self.browser.click("Plan a restart")
+        self.browser.wait("the rollout", lambda: self.browser.run("return location.hash") == f"#/rollout/{paused['id']}")
+
     def test_cordon(self):
         self.go("host/h2")
         self.browser.click("Cordon")

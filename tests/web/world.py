@@ -53,6 +53,7 @@ class World:
         self.began = time.time()
         self.away = False
         self.rewrite = lambda response: response  # applied to every response
+        self.route: dict = {"step": "ROUTE_STEP_PLAN"}
         self.plan_details: dict = {"request": {"cluster": "logs", "to_version": "2.19.1"}}  # of GetPlanResponse
         self.calls: list[tuple[str, dict]] = []  # that were made, for the tests
         names = ("rollouts", "plans", "clusters", "leftovers", "attention")
@@ -151,6 +152,9 @@ class World:
 
     def on_AbortRollout(self, request):
         return self._steer(request, "abort")
+
+    def on_FindRoute(self, _request):
+        return self.route
 
     def on_CreatePlan(self, request):
         self._one("cluster", self.data["clusters"], "name", request["cluster"])

@@ -199,6 +199,10 @@ function put(id, name, action) {
   });
 }
 
+/** One way on and one way back, as the command line prints them. @param {Api.Action[]} steps */
+export const nextSteps = (steps) =>
+  steps.map((step) => command(step.command, step.cost ? `It ${step.cost}.` : step.text));
+
 /** What is typed, as the page has no button for it; and that one's role is not enough for the rest. @param {Api.Action[]} actions */
 export function commands(actions) {
   const refused = actions.some((action) => action.call && !may(action.call));

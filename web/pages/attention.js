@@ -1,5 +1,5 @@
 // Renders the controller's list of what needs attention. The browser never adds to it or hides part of it.
-import { approveButton, ask } from './ask.js';
+import { approveButton, ask, nextSteps } from './ask.js';
 import { h } from './dom.js';
 import { byName } from './lists.js';
 import { call, may, page, Refusal } from './page.js';
@@ -87,7 +87,9 @@ export const attentionList = (items, rollouts) =>
               .split('\n')
               .map((line) => h('p', line)),
           item.clusters.some((name) => !item.summary.includes(name)) && clusterLinks(item.clusters),
-          item.command && !SHOW_COMMAND.test(item.command) && h('code.dim', item.command),
+          item.next_steps.length > 0
+            ? nextSteps(item.next_steps)
+            : item.command && !SHOW_COMMAND.test(item.command) && h('code.dim', item.command),
         ),
         h(
           'p.aside',

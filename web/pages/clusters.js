@@ -24,7 +24,7 @@ import {
   verdictLine,
   verdictText,
 } from './parts.js';
-import { makePlan } from './plan.js';
+import { planGoal } from './plan.js';
 import { badge, rank } from './signs.js';
 import { memberName, roleWords, tag } from './words.js';
 
@@ -193,9 +193,9 @@ export function clusterScreen(name) {
     during(what, async () => {
       if (what === 'check')
         checks = (await call('ClusterService/CheckCluster', { name, to_version })).checks;
-      else if (what === 'restart') await makePlan({ cluster: name, kind: 'ROLLOUT_KIND_RESTART' });
+      else if (what === 'restart') await planGoal({ cluster: name, kind: 'ROLLOUT_KIND_RESTART' });
       else if (to_version)
-        await makePlan({
+        await planGoal({
           cluster: name,
           kind: 'ROLLOUT_KIND_UPGRADE',
           to_version,

@@ -25,9 +25,33 @@ const ROLLBACK_METHODS = {
 };
 
 /** Makes a plan and shows it. @param {Partial<Api.CreatePlanRequest>} request */
-export async function makePlan(request) {
+async function makePlan(request) {
   const { plan } = await call('RolloutService/CreatePlan', request);
   location.hash = link('plan', plan?.id ?? '');
+}
+
+/** Shows the step that the command line would take. @param {Partial<Api.CreatePlanRequest>} goal */
+export async function planGoal(goal) {
+  // An older controller has no routes. The plan reports any other error.
+  const route = await call('RolloutService/FindRoute', {
+    goal: /** @type {Api.CreatePlanRequest} */ (goal),
+  }).catch(() => undefined);
+  if (!route) return makePlan(goal);
+  const { step, text, rollout, to_version, image, adopt, choices } = route;
+  if (step === 'ROUTE_STEP_PLAN') {
+    const instead = to_version && { to_version, image, adopt };
+    return makePlan({ ...goal, ...instead, ...(rollout && { ends: rollout.id }) });
+  }
+  if (rollout && step !== 'ROUTE_STEP_REPAIR' && step !== 'ROUTE_STEP_DECISION') {
+    location.hash = link('rollout', rollout.id);
+    return;
+  }
+  const typed = goal.to_version
+    ? `drover upgrade ${goal.cluster} --to ${goal.to_version}`
+    : `drover restart ${goal.cluster}`;
+  const commands = step === 'ROUTE_STEP_REPAIR' ? [typed] : choices.map((one) => one.command);
+  const run = commands.length > 0 ? ` Run: ${commands.join(', or: ')}` : '';
+  throw new Refusal(409, 'FAILED_PRECONDITION', text + run);
 }
 
 /** Sends the plan's own request again, unchanged. @param {Api.GetPlanResponse} saved */
@@ -190,6 +214,7 @@ export function planScreen(id) {
         ),
         start_refusal && h('p.reason', capitalized(start_refusal)),
         made.final_version && h('p.reason', firstHopOnly(made)),
+        made.ends && h('p.reason', `Starting it ends the paused rollout ${made.ends}.`),
         made.undoes &&
           h(
             'p.reason',

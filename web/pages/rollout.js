@@ -1,5 +1,5 @@
 // One rollout, live: what is broken, what it waits for, what can be done now, what the way back costs; then its members.
-import { buttons, commands, recommendsRollback } from './ask.js';
+import { buttons, commands, nextSteps, recommendsRollback } from './ask.js';
 import { checkList } from './checks.js';
 import { h } from './dom.js';
 import { eventList } from './events.js';
@@ -198,7 +198,11 @@ const stackProblem = ({ text, service }) =>
 
 /** What is wrong, or waited for, and what can be done. @param {Api.Rollout} rollout @param {Api.Cluster | undefined} cluster as it is now */
 function standing(rollout, cluster) {
-  const recommended = recommendsRollback(rollout.actions) ? 1 : 0;
+  const steps = rollout.next_steps.filter((step) => !step.call);
+  const recommended = steps.length === 0 && recommendsRollback(rollout.actions) ? 1 : 0;
+  const others = rollout.actions.filter(
+    ({ purpose }) => !steps.some((step) => step.purpose === purpose),
+  );
   const failed = [...rollout.members, ...rollout.companions].filter((member) => member.failure);
   const said = failed.some((member) => rollout.reason.includes(member.failure?.reason ?? ''));
   const headline = (!cluster?.verdict || trialFailed(rollout)) && availability(rollout);
@@ -245,12 +249,13 @@ function standing(rollout, cluster) {
         'ul',
         rollout.outcome.map((line) => h('li', line)),
       ),
-    commands(rollout.actions.slice(0, recommended)),
+    nextSteps(steps),
+    commands(others.slice(0, recommended)),
     buttons(rollout.id, rollout.cluster, rollout.actions, stands(stateOf(rollout))),
     rollout.rollback &&
       !(rollout.returned_to_service && rollout.strategy === 'STRATEGY_FULL') &&
       h('p.back', rollout.rollback),
-    commands(rollout.actions.slice(recommended)),
+    commands(others.slice(recommended)),
   );
 }
 
