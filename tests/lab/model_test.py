@@ -23,15 +23,20 @@ NAME = "shop"
 CASES = Path(__file__).resolve().parents[1] / "commands/cases"
 FILE = settings.CLUSTERS / f"{NAME}.yaml"
 FAULTS = {"exits": "jvm-option", "hangs": "startup-exception", "crashes": "crash-in-service"}
+EARLIER = {OLD: "2.17.1", NEW: OLD, "2.19.5": NEW}  # for the files that need a third version
 RESTING = {"PAUSED", "SUCCEEDED", "FAILED", "ABORTED", "ROLLED_BACK"}
 
 
 def read_case(path):
     """The options of its cluster, and its steps with their indented lines."""
     options, steps = {}, []
-    for line in path.read_text().splitlines():
+    text = path.read_text()
+    if "2.19.5" in text:
+        text = re.sub(r"2\.19\.\d", lambda version: EARLIER[version[0]], text)
+        options["from"] = EARLIER[OLD]
+    for line in text.splitlines():
         if line.startswith("cluster "):
-            options = dict(option.split("=") for option in line.split()[1:])
+            options |= dict(option.split("=") for option in line.split()[1:])
         elif line.startswith(" "):
             steps[-1][1].append(line.strip())
         elif line and not line.startswith("#"):
@@ -47,11 +52,11 @@ class ShopCase(unittest.TestCase):
         if any(spec.name == NAME for spec in specs.all_specs()):
             clusters.remove(NAME)
 
-    def start(self, nodes, prepare=None):
+    def start(self, nodes, prepare=None, version=OLD):
         """With the indexes and documents of the model."""
         self.remove()
         self.addCleanup(self.remove)
-        clusters.bring_up(NAME, OLD, three_nodes.HOSTS[:nodes], 1, "256m", "plain", None, prepare=prepare)
+        clusters.bring_up(NAME, version, three_nodes.HOSTS[:nodes], 1, "256m", "plain", None, prepare=prepare)
         self.spec = specs.load(NAME)
         self.call = self.spec.client.call
         self.call("PUT", "/logs", {"settings": {"number_of_shards": nodes, "number_of_replicas": 1}})
@@ -166,22 +171,49 @@ class CasesTest(ShopCase):
             self.assertEqual(wanted in self.output, what == "says", detail)
 
     def play(self, options, steps):
-        for build in set(re.findall(rf"{NEW}-(\w+)", str(steps))):
+        for version, build in set(re.findall(r"(2\.19\.\d)-(\w+)", str(steps))):
             if build in FAULTS:
-                faults.image(FAULTS[build], NEW, tag=f"{NEW}-{build}")
+                faults.image(FAULTS[build], version, tag=f"{version}-{build}")
             else:
-                registry.tag(NEW, "opensearch", f"{NEW}-{build}", f"BUILD={build}")
-        self.start(int(options["nodes"]))
+                registry.tag(version, "opensearch", f"{version}-{build}", f"BUILD={build}")
+        with exclusive():
+            images.ensure([options.get("from", OLD)])
+        self.start(int(options["nodes"]), version=options.get("from", OLD))
         with exclusive():
             drover.up(BIN, self.spec.hosts)
         rules = f"rules: {{join_timeout: 90s, min_healthy_time: {options.get('watch', 0)}s}}"
         text = re.sub(r"(?m)^rules: .*", rules, FILE.read_text())
         write_file(FILE, re.sub(r"(?m)^snapshot: .*\n", "", text) if options.get("repository") == "no" else text)
         drover.cli("cluster", "apply", str(FILE))
+        self.follow(steps)
+
+    def follow(self, steps):
         for line, details in steps:
             self.step(line, details)
             for detail in details:
                 self.expect(detail)
+
+    def test_fixed_build_brings_back_red_shards(self):
+        """The model has no index that gains its only copy on a node after the checks."""
+        upgrade = f"drover upgrade shop --to {NEW} --image REPOSITORY:{NEW}"
+        registry.tag(NEW, "opensearch", f"{NEW}-fixed", "BUILD=fixed")
+        self.play({"nodes": 3, "watch": 60}, [(f"{upgrade}-crashes --yes", ["interrupt after 1 start", "exit 9"])])
+        name = self.member("upgraded").name
+        wait_until(name, lambda: name in str(self.call("GET", "/_cat/nodes?format=json")), PATIENCE)
+        self.call("PUT", "/import", {"settings": {"number_of_replicas": 0, "routing.allocation.require._name": name}})
+        self.write(5, "import")
+        self.call("PUT", "/import/_settings", {"index.routing.allocation.require._name": None})
+        waive = "--waive P16 --reason import"
+        ending = ["exit 0", f"runs {NEW}-fixed {NEW}-fixed {NEW}-fixed", "documents 45"]
+        self.follow([("wait", []), (f"{upgrade}-fixed {waive} --continue --yes", ending)])
+
+    def test_dead_host_is_the_owners_decision(self):
+        self.play({"nodes": 3}, [(f"drover upgrade shop --to {NEW} --image REPOSITORY:{NEW}-exits --yes", ["exit 5"])])
+        host = self.member("os-3").host
+        self.addCleanup(hosts.start, [host])
+        hosts.kill(host)
+        wait_until("the controller to miss the host", lambda: host not in drover.connected(), PATIENCE, every=1)
+        self.follow([(f"drover {goal} --continue --yes", ["exit 2", "says gone for good"]) for goal in (f"upgrade shop --to {NEW}", "repair shop")])
 
 
 def add_cases():
