@@ -41,7 +41,7 @@ class DemoTest(ExampleCase):
 
     def demo(self):
         parts = re.split(r"(?m)^(?=\$ |\[\d+:\d+\] |What the client)", self.screen(f"scripts/demo --bin {shlex.quote(str(BIN))}"))
-        failure, status, _abort, upgrade = (part for part in parts if part.startswith("$ drover"))
+        failure, status, upgrade = (part for part in parts if part.startswith("$ drover"))
         returned, upgraded = (part for part in parts if part.startswith("What the client"))
         self.assertEqual(failure.count("✔ Trial start"), 3)
         self.assertRegex(" ".join(failure.split()), r"bootstrap checks failed.*has returned os-\d to 2.17.1")
