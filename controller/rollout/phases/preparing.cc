@@ -79,6 +79,27 @@ std::string WhatIsThere(const Engine& e) {
   return there + (there.empty() ? "; " : " and ") + "snapshot " + e.plan().snapshot + " is done";
 }
 
+// Whether an adoption gives the node another image of the new version.
+bool ReplacesBuild(const Plan& plan, const PlannedMember& node) {
+  return plan.adopted && node.from_image != node.to_image &&
+         (!plan.ChangesVersion() || OriginalImage(node, plan) != node.from_image);
+}
+
+std::vector<std::string> ChangesSincePlan(const Plan& plan, const World& world) {
+  std::map<std::string, std::string> planned = plan.fingerprint;
+  auto now = NamedAsPlanned(planned, Fingerprint(plan.spec, world));
+  // A node that crashes on a faulty build comes and goes until it is replaced.
+  for (const PlannedMember& node : plan.members) {
+    const bool goes_first = node.node_id.empty() || node.batch == plan.members.front().batch;
+    const std::string key = "node " + node.name;
+    if (!goes_first || !ReplacesBuild(plan, node) || planned.contains(key) == now.contains(key))
+      continue;
+    planned.erase(key);
+    now.erase(key);
+  }
+  return Differences(planned, now);
+}
+
 // What the rollout before changed counts as changed by this one, to be put back in every ending.
 void TakeOver(Engine& e, const ClusterObservation& cluster) {
   for (const auto& [name, before] : e.plan().adopted->settings) {
@@ -95,10 +116,7 @@ void TakeOver(Engine& e, const ClusterObservation& cluster) {
   for (int i = 0; i < e.members(); ++i) {
     const PlannedMember& node = e.planned(i);
     // An abort or a refusal would start it on the replacement, which has not passed its checks yet.
-    const bool replaces_build =
-        node.from_image != node.to_image &&
-        (!e.plan().ChangesVersion() || OriginalImage(node, e.plan()) != node.from_image);
-    if (node.node_id.empty() && !replaces_build) e.member(i).node.FoundDown();
+    if (node.node_id.empty() && !ReplacesBuild(e.plan(), node)) e.member(i).node.FoundDown();
   }
 }
 
@@ -231,10 +249,7 @@ void OnCheckingObserved(Engine& e, const World& world) {
     return Refuse(e, Refused::kHosts, world, "the agent of " + lost.front() + " is not connected");
   }
   const auto changes =
-      !e.steps().needs_planned_state
-          ? std::vector<std::string>()
-          : Differences(e.plan().fingerprint,
-                        NamedAsPlanned(e.plan().fingerprint, Fingerprint(e.plan().spec, world)));
+      e.steps().needs_planned_state ? ChangesSincePlan(plan, world) : std::vector<std::string>();
   if (!changes.empty()) {
     e.r().changes = changes;
     return Refuse(e, Refused::kStale, world, "the plan is stale: " + changes.front());

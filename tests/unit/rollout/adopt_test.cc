@@ -318,6 +318,12 @@ TEST_F(FaultyBuildTest, IsReplacedBeforeTheOldVersion) {
   ExpectReplaced();
 }
 
+TEST_F(FaultyBuildTest, IsReplacedOnANodeThatRejoinsBeforeTheChecks) {
+  h_.members.at("os-3").running = true;
+  h_.members.at("os-3").container->state = "running";
+  ExpectReplaced();
+}
+
 TEST_F(FaultyBuildTest, IsReplacedOnANodeThatRejoinsAfterTheChecks) {
   h_.Run([this] { return h_.rollout().phase == Phase::kRolling; });
   h_.members.at("os-3").running = true;
