@@ -108,6 +108,8 @@ class Loader {
             "million values; check its anchors and aliases");
       }
       if (root.IsMap()) return root;
+      // Compose accepts a file that is empty, or has only comments.
+      if (root.IsNull()) return YAML::Node(YAML::NodeType::Map);
       return InvalidArgument(source.path + ":1:1: a Compose file must be a map with `services`");
     } catch (const YAML::Exception& error) {
       return InvalidArgument(Position(source.path, error.mark) + ": the file is not valid YAML: " +

@@ -53,6 +53,21 @@ TEST(ProjectFiles, ReadsAllThatIsPulledIn) {
   EXPECT_THAT(ServiceNames(*files), testing::ElementsAre("a", "b", "c", "d", "e"));
 }
 
+TEST(ProjectFiles, AnOverrideFileMayBeEmpty) {
+  const TempFolder folder;
+  folder.Write("compose.yaml", "services: {a: {image: 'x:1'}}\n");
+  ProjectPlace place = PlaceOf(folder);
+  place.files.push_back(folder.At("compose.override.yaml"));
+  for (const char* text : {"", "# nothing yet\n"}) {
+    folder.Write("compose.override.yaml", text);
+    const auto files = LoadProjectFiles(place, {});
+    ASSERT_TRUE(files.ok()) << files.status();
+    EXPECT_THAT(ServiceNames(*files), testing::ElementsAre("a"));
+  }
+  folder.Write("compose.override.yaml", "- a\n");
+  EXPECT_FALSE(LoadProjectFiles(place, {}).ok());
+}
+
 TEST(ProjectFiles, TurnsOnTheProfilesOfItsServicesAlone) {
   const TempFolder folder;
   folder.Write("compose.yaml",
