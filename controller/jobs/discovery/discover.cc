@@ -279,18 +279,20 @@ class Draft {
           name);
       return;
     }
-    const std::vector<std::string> names = Repositories(*group_.cluster);
-    if (names.size() == 1) {
-      proposal_.spec.snapshot.repository = names.front();
-      proposal_.spec.snapshot.auto_folder = true;
-      proposal_.spec.snapshot.is_optional = true;
-    } else if (names.empty()) {
-      Note(
+    std::vector<std::string> names = Repositories(*group_.cluster);
+    if (names.empty()) {
+      return Note(
           "snapshot.repository: the cluster has no writable repository yet; apply this file, then "
           "run: drover snapshot setup " +
           name);
-    } else {
-      Note("snapshot.repository: the cluster has " + ListInWords(names) + "; name one of them");
+    }
+    std::ranges::sort(names);
+    proposal_.spec.snapshot.repository = names.front();
+    proposal_.spec.snapshot.auto_folder = true;
+    proposal_.spec.snapshot.is_optional = true;
+    if (names.size() > 1) {
+      Note("snapshot.repository: the cluster has " + ListInWords(names) +
+           "; you can name any of them");
     }
   }
 

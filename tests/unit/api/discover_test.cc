@@ -217,9 +217,9 @@ TEST_F(DiscoverTest, TheOneRepositoryThatTakesSnapshotsIsWrittenIn) {
 TEST_F(DiscoverTest, SeveralRepositoriesAreListedAndNoneNamesTheCommandThatHelps) {
   EXPECT_THAT(Text(world_.Discover().clusters[0].notes),
               HasSubstr("drover snapshot setup search-prod"));
-  world_.repositories["u1"] = {Repository("a", "fs"), Repository("b", "s3")};
+  world_.repositories["u1"] = {Repository("b", "s3"), Repository("a", "fs")};
   const jobs::Proposals found = world_.Discover();
-  EXPECT_TRUE(found.clusters[0].spec.snapshot.repository.empty());
+  EXPECT_EQ(found.clusters[0].spec.snapshot.repository, "a");
   EXPECT_THAT(Text(found.clusters[0].notes), HasSubstr("a and b"));
 }
 
