@@ -93,6 +93,12 @@ class DifferenceJudge {
             in_.spec.name + " --from-files");
   }
 
+  [[nodiscard]] bool ChangesMajor() const {
+    const auto from = match_.node == nullptr ? std::nullopt : ParseVersion(match_.node->version);
+    const auto to = ParseVersion(in_.request.to_version);
+    return from && to && from->major != to->major;
+  }
+
   void Mount(const Difference& difference) {
     const std::string& at = difference.name;
     // P15 reports it, and examines the same nodes.
@@ -107,9 +113,12 @@ class DifferenceJudge {
       return Add(&found_.harms, "its data at " + at + " would be elsewhere" + BothSides(difference),
                  remedy);
     }
-    // P31, P50 and P17 ask for these changes themselves.
+    const bool drops_old_options =
+        at.ends_with("/jvm.options") && difference.next.empty() && ChangesMajor();
+    // P31, P50, P17 and the trial start ask for these changes themselves.
     const bool advised =
-        HidesProgram(at) || at == PluginFolder() || ConfigMountHasMoved(in_, match_, at) ||
+        drops_old_options || HidesProgram(at) || at == PluginFolder() ||
+        ConfigMountHasMoved(in_, match_, at) ||
         (HoldsSnapshots(at) && !in_.world.repository.verified && !difference.next.empty());
     if (difference.loss && !advised) return Add(&found_.losses, at + BothSides(difference), remedy);
     Setting({difference.kind, at, difference.now, difference.next}, false);

@@ -42,6 +42,15 @@ TEST(P31Test, AMountAboveTheDataIsOneOfTheData) {
   ExpectBlocks(RunOne("P31", world), "running: /srv/a; after the restart: /srv/b");
 }
 
+TEST(P31Test, AMajorUpgradeMayDropTheMountOfJvmOptions) {
+  const World world = WithDifference(
+      {DifferenceKind::kMount, "/usr/share/opensearch/config/jvm.options", "/srv/jvm", "", true});
+  ExpectBlocks(RunOne("P31", world), "jvm.options");
+  PlanRequest major = testing::UpgradeRequest();
+  major.to_version = "3.5.0";
+  ExpectWarns(RunOne("P31", world, HealthySpec(), major), "jvm.options");
+}
+
 TEST(P31Test, AMovedTagMakesNoUpgradeOfARestart) {
   const World world =
       WithDifference({DifferenceKind::kImage, "r/os:2", "r/os:2 (aaa)", "r/os:2 (bbb)"});
