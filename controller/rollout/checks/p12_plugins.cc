@@ -1,3 +1,5 @@
+#include "controller/rollout/checks/p12_plugins.h"
+
 #include <algorithm>
 #include <set>
 #include <string>
@@ -21,15 +23,19 @@ const ImageView* NewImage(const CheckInput& in, const Match& match, std::string*
 }
 
 struct Findings {
-  std::vector<std::string> missing, unknown, unreadable, installed_at_startup, added_by_hand;
+  std::vector<std::string> missing, unknown, unreadable, installed_at_startup, added_by_hand,
+      dropped;
   std::set<std::string> hosts_to_pull;
 };
 
-bool IsInstalledAtStartup(const Match& match, const std::string& plugin) {
-  if (match.service == nullptr || !match.service->comparison) return false;
-  const std::string home = HomeOf(*match.node);
-  const std::string path = (home.empty() ? PluginFolder() : home + "/plugins") + "/" + plugin;
-  return std::ranges::any_of(match.service->comparison->added_at_startup,
+std::string PluginPath(const NodeView& node, const std::string& plugin) {
+  const std::string home = HomeOf(node);
+  return (home.empty() ? PluginFolder() : home + "/plugins") + "/" + plugin;
+}
+
+bool IsInstalledAtStartup(const ServiceView& service, const std::string& path) {
+  return service.comparison &&
+         std::ranges::any_of(service.comparison->added_at_startup,
                              [&path](const std::string& added) { return Covers(added, path); });
 }
 
@@ -60,8 +66,12 @@ void LookAtPlugins(const CheckInput& in, const Match& match, Findings* out) {
   const bool listed = image != nullptr && image->present && image->error.empty() && image->entries;
   for (const auto& [plugin, version] : *match.node->plugins) {
     if (listed && std::ranges::count(*image->entries, plugin) > 0) continue;
-    if (IsInstalledAtStartup(match, plugin)) {
+    if (match.service == nullptr) continue;
+    if (IsInstalledAtStartup(*match.service, PluginPath(*match.node, plugin))) {
       out->installed_at_startup.push_back(match.Name() + " installs " + plugin + " during startup");
+    } else if (listed && MakerMayDropPlugin(*match.service, *match.node, plugin, reference)) {
+      const std::string text = reference + " no longer comes with " + plugin;
+      if (std::ranges::count(out->dropped, text) == 0) out->dropped.push_back(text);
     } else if (listed) {
       out->missing.push_back(match.Name() + " runs " + plugin + ", and " + reference +
                              " does not have it");
@@ -84,6 +94,10 @@ Finding RunP12(const CheckInput& in) {
                      std::string(built || in.request.from_files ? "use --from-files"
                                                                 : "pass it with --image") +
                      "; if the container gets them in another way: --waive P12 --reason TEXT");
+  }
+  if (!seen.dropped.empty()) {
+    return Warn(Join(seen.dropped),
+                "if you use that plugin, read the release notes before you upgrade");
   }
   if (!seen.added_by_hand.empty()) {
     return Warn(
@@ -111,6 +125,21 @@ Finding RunP12(const CheckInput& in) {
 }
 
 }  // namespace
+
+bool MakerMayDropPlugin(const ServiceView& service, const NodeView& node, const std::string& plugin,
+                        const std::string& next_image) {
+  if (!service.container || !service.comparison || service.built || plugin == "opensearch-security")
+    return false;
+  const std::string repository = ParseImage(next_image).repository;
+  const std::string path = PluginPath(node, plugin);
+  const auto holds_it = [&path](const MountView& mount) { return Covers(mount.destination, path); };
+  return (repository.ends_with("opensearchproject/opensearch") ||
+          repository.ends_with("wazuh/wazuh-indexer")) &&
+         ParseImage(service.container->image).repository == repository &&
+         service.container->image != next_image && !IsInstalledAtStartup(service, path) &&
+         std::ranges::count(PluginsAddedByHand(service, node), plugin) == 0 &&
+         std::ranges::none_of(service.container->mounts, holds_it);
+}
 
 Check P12() {
   return {.id = "P12",

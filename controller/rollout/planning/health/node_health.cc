@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include "common/base/words.h"
+#include "controller/rollout/checks/p12_plugins.h"
 
 namespace drover::rollout {
 namespace {
@@ -114,8 +115,10 @@ NodeBaseline BaselineOf(const PlannedMember& member, const World& world) {
   const ServiceView* service = world.Service(member.host, member.project, member.service);
   baseline.port_open =
       service != nullptr && service->container && IsPortOpen(*service->container) == true;
-  for (const auto& [name, version] : node->plugins.value_or(std::map<std::string, std::string>()))
-    baseline.plugins.push_back(name);
+  for (const auto& [name, version] : node->plugins.value_or(std::map<std::string, std::string>())) {
+    if (service == nullptr || !MakerMayDropPlugin(*service, *node, name, member.to_image))
+      baseline.plugins.push_back(name);
+  }
   const auto endpoint = std::ranges::find_if(
       world.cluster.endpoints,
       [node](const EndpointView& one) { return one.error.empty() && one.node_name == node->name; });

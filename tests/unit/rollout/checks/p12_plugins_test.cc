@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "controller/rollout/planning/health/node_health.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -21,6 +22,28 @@ TEST(P12Test, APluginThatTheImageLacks) {
   Node(world, "os-2").plugins =
       std::map<std::string, std::string>{{"repository-s3", kOld}, {"prometheus-exporter", kOld}};
   ExpectBlocks(RunOne("P12", world), "os-2 runs prometheus-exporter");
+}
+
+TEST(P12Test, APluginThatItsMakerHasDroppedWarnsAndIsNotExpectedAfterwards) {
+  World world = HealthyWorld();
+  ProjectView& project = Project(world, "h2");
+  ServiceView& service = project.services[0];
+  service.image = service.container->image = "opensearchproject/opensearch:2.17.1";
+  project.images[0].reference = "opensearchproject/opensearch:2.19.1";
+  Node(world, "os-2").plugins = {{{"opensearch-notebooks", kOld}}};
+  PlannedMember member;
+  member.name = "os-2";
+  member.host = "h2";
+  member.project = project.name;
+  member.service = service.name;
+  member.to_image = project.images[0].reference;
+  testing::ExpectWarns(RunOne("P12", world), "no longer comes with opensearch-notebooks");
+  EXPECT_TRUE(BaselineOf(member, world).plugins.empty());
+
+  service.differences = {
+      {DifferenceKind::kFile, PluginFolder() + "/opensearch-notebooks", "added", ""}};
+  ExpectBlocks(RunOne("P12", world), "os-2 runs opensearch-notebooks");
+  EXPECT_EQ(BaselineOf(member, world).plugins.size(), 1U);
 }
 
 TEST(P12Test, AnImageThatIsNotThereYetIsLookedAtLater) {
