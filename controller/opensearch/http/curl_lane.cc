@@ -127,7 +127,8 @@ class Handle {
     transfer_.os_errno = static_cast<int>(os_errno);
     transfer_.sent = request_bytes > 0;
     transfer_.certificate_ends = CertificateEnds(easy_);
-    transfer_.certificate_issuer = CertificateField(easy_, "Issuer:");
+    // A certificate that the configured CA vouches for may come from any of its intermediate CAs.
+    if (transfer_.trust_peer) transfer_.certificate_issuer = CertificateField(easy_, "Issuer:");
     transfer_.certificate_names = CertificateField(easy_, "X509v3 Subject Alternative Name:");
     if (transfer_.certificate_names.empty()) {
       transfer_.certificate_names = CertificateField(easy_, "Subject:");
