@@ -91,14 +91,14 @@ class TagReader {
     return NotFound(url_.host + " does not offer " + query_.path);
   }
 
-  // Waits as long as a rate limit asks, if there is time.
+  // Waits as long as a rate limit asks, or else a second, if there is time.
   StatusOr<RegistryResponse> Send(const RegistryRequest& request) {
     for (int waits = 0;; ++waits) {
       DROVER_ASSIGN_OR_RETURN(RegistryResponse response, query_.send(request));
       if (response.status != kTooManyRequests) return response;
       const std::string after = FindInHeader(response, "retry-after", R"(^(\d{1,6})$)");
-      const std::chrono::seconds delay(after.empty() ? 0 : std::stoi(after));
-      if (after.empty() || waits == kMaxRateLimitWaits ||
+      const std::chrono::seconds delay(after.empty() ? 1 : std::stoi(after));
+      if (waits == kMaxRateLimitWaits ||
           std::chrono::steady_clock::now() + delay >= query_.deadline) {
         return Failure("is rate limited; try again " +
                        (after.empty() ? "later" : "in " + after + " s"));

@@ -8,6 +8,7 @@ namespace {
 // A private registry may have skipped some releases.
 constexpr int kMaxMissingPatches = 5;
 constexpr int kMaxProbes = 200;
+constexpr char kEcrPublicHost[] = "public.ecr.aws";
 
 class TagSearcher {
  public:
@@ -28,7 +29,8 @@ class TagSearcher {
       found_.listed = true;
       answering_.push_back(&source);
       // Any other registry may be a cache that lists only what it holds.
-      if (source.endpoint.host == kDockerHubHost) return found_;
+      if (source.endpoint.host == kDockerHubHost || source.endpoint.host == kEcrPublicHost)
+        return found_;
     }
     const size_t listed = found_.tags.size();
     const Status probed = ProbePatches();

@@ -88,7 +88,9 @@ TEST_F(RegistryTagsTest, UsesBasicAuthenticationAndIdentityTokens) {
 TEST_F(RegistryTagsTest, WaitsForAShortRateLimitAndReportsALongOne) {
   EXPECT_TRUE(List({RegistryResponse{429, {{"retry-after", "0"}}}, Page("[]")}).ok());
   ExpectFailure({RegistryResponse{429, {{"retry-after", "3600"}}}}, "try again in 3600 s");
-  ExpectFailure({RegistryResponse{429}}, "rate limited");
+  const RegistryResponse bare{429}, at_once{429, {{"retry-after", "0"}}};
+  EXPECT_TRUE(List({bare, Page("[]")}).ok());
+  ExpectFailure({at_once, at_once, bare}, "rate limited; try again later");
 }
 
 TEST_F(RegistryTagsTest, ARegistryThatFailsIsNotAMissingOne) {
@@ -264,6 +266,13 @@ TEST_F(TagSearchTest, ACacheIsAskedForThePatchesThatItDoesNotList) {
   AddSource(Page(R"(["2.19.1"])"), Page("[]"));
   EXPECT_FALSE(SearchTags(search_).value().has_patches);
   EXPECT_THAT(SearchTags(search_).value().incomplete, HasSubstr("without a manifest"));
+}
+
+TEST_F(TagSearchTest, TheListOfEcrPublicIsComplete) {
+  AddSource(Page(R"(["2.19.1"])"), {200, {}, R"({"schemaVersion": 2})"});
+  search_.sources[0].endpoint.host = "public.ecr.aws";
+  EXPECT_THAT(SearchTags(search_).value().tags, ElementsAre("2.19.1"));
+  EXPECT_EQ(SearchTags(search_).value().incomplete, "");
 }
 
 TEST_F(TagSearchTest, WithoutAListTheEngineIsAsked) {
