@@ -1,5 +1,6 @@
 #include "agent/compose/inspection/node_runs.h"
 
+#include <re2/re2.h>
 #include <sys/statvfs.h>
 
 #include <algorithm>
@@ -80,6 +81,17 @@ std::string ShowableCause(const ContainerDetail& container, const std::vector<st
 bool MaySucceedLater(const Status& status) {
   return status.code() == StatusCode::kDeadlineExceeded ||
          status.code() == StatusCode::kUnavailable;
+}
+
+// The entrypoint of the official images before 1.3.7, and from 2.0 to 2.4, logs the exit code and
+// then returns 0. This also removes its last lines, which are no cause of the exit.
+int TakeLoggedExitCode(std::vector<std::string>* log) {
+  int code = 0;
+  const auto is_exit = [&code](const std::string& line) {
+    return RE2::FullMatch(line, R"(OpenSearch exited with code (\d{1,3})\s*)", &code);
+  };
+  log->erase(std::ranges::find_if(*log, is_exit), log->end());
+  return code;
 }
 
 }  // namespace
@@ -196,6 +208,7 @@ Status NodeRuns::ReadExit(const ContainerDetail& container, SteadyTime deadline,
   if (log.empty() && since != Time{}) {
     DROVER_ASSIGN_OR_RETURN(log, until_exit(since - kStartRecordLag));
   }
+  if (entry->run.last_exit_code == 0) entry->run.last_exit_code = TakeLoggedExitCode(&log);
   if (entry->run.last_exit_code != kExitTerminated || health::HasFatalError(log))
     entry->exit_cause = ShowableCause(container, log);
   if (!entry->has_process) entry->run.fatal_error = health::HasFatalError(log);

@@ -98,6 +98,16 @@ TEST_F(NodeRunsTest, PortsAreUnknownInASharedNetworkOrAShutdown) {
   EXPECT_FALSE(Read().listening_ports);
 }
 
+TEST_F(NodeRunsTest, AnOldEntrypointHasTheExitCodeOnlyInItsLog) {
+  node().state = "exited";
+  engine_.log = std::string(kStartedLog) +
+                "java.lang.OutOfMemoryError: heap\nOpenSearch exited with code 127\n"
+                "Performance analyzer exited with code 143\n";
+  const health::NodeRun run = Read();
+  EXPECT_EQ(run.last_exit_code, 127);
+  EXPECT_EQ(run.root_cause, "java.lang.OutOfMemoryError: heap");
+}
+
 TEST_F(NodeRunsTest, ARestartedNodeHasTheCauseOfTheRunThatEnded) {
   engine_.log = std::string(kStartedLog) + "java.lang.OutOfMemoryError: heap\n";
   engine_.past_events = {{"container", "oom", "c1", {}, clock_.now},
