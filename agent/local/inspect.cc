@@ -58,6 +58,12 @@ Status CheckEngine(Engine& engine, const std::string& socket, const std::string&
     return Unavailable("no Docker Engine answers at " + socket + " (" + Message(info.status()) +
                        "). Start Docker" + advice);
   }
+  if (info->root_dir.starts_with("/var/snap/docker/")) {
+    return FailedPrecondition(
+        "the Docker Engine at " + socket +
+        " is from the snap, whose confinement keeps Compose from Drover's files. Drover needs "
+        "Docker from a distribution package; the snap's volumes do not move there by themselves");
+  }
   if (info->root_dir.empty() || ResolvePath(info->root_dir).ok()) return OkStatus();
   return FailedPrecondition("the Docker Engine at " + socket + " keeps its volumes in " +
                             info->root_dir + ", which is not on this host. " + kLocalEngineOnly);

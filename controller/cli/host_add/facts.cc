@@ -15,6 +15,7 @@ HostFacts HostFacts::From(std::map<std::string, std::string> values) {
   facts.boot_id = values["boot"];
   facts.has_systemd = values.contains("systemd");
   facts.has_docker = values.contains("docker");
+  facts.docker_is_snap = values["docker_root"].starts_with("/var/snap/docker/");
   facts.used_single_host_mode = values.contains("single_host");
   facts.enrollment.pending = values.contains("joining");
   facts.program = {values["program"], values["digest"], values["version"],

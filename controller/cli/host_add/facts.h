@@ -21,7 +21,7 @@ struct HostFacts {
   std::string platform;  // "Linux x86_64"
   std::string hostname, boot_id;
   bool has_systemd = false;
-  bool has_docker = false;
+  bool has_docker = false, docker_is_snap = false;
   bool used_single_host_mode = false;
 
   struct Unit {

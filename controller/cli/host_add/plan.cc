@@ -134,6 +134,12 @@ Status CheckRequirements(const HostFacts& host, const AgentFile& agent) {
         "Docker does not run there (no /var/run/docker.sock). Install or start it; with Podman or "
         "rootless Docker, install the agent by hand");
   }
+  if (host.docker_is_snap) {
+    return FailedPrecondition(
+        "Docker there is from the snap, whose confinement keeps Compose from the agent's files. "
+        "Drover needs Docker from a distribution package; the snap's volumes do not move there by "
+        "themselves");
+  }
   if (host.unit.masked) {
     return FailedPrecondition(
         "drover-agent.service is masked. To allow it, run there: systemctl unmask drover-agent");

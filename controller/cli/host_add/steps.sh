@@ -55,6 +55,9 @@ step_facts() {
   echo "systemd=yes"
   echo "boot=$(cat /proc/sys/kernel/random/boot_id)"
   if [ -S /var/run/docker.sock ]; then echo "docker=yes"; fi
+  if [ -x /snap/bin/docker ]; then
+    echo "docker_root=$(run timeout 20 /snap/bin/docker info --format '{{.DockerRootDir}}' 2> /dev/null)"
+  fi
   if [ -e /var/lib/drover-agent/pending-join.pem ]; then echo "joining=yes"; fi
   if [ -e /var/lib/drover-local/clients.lock ]; then echo "single_host=yes"; fi
   properties=$(systemctl show -p LoadState,ActiveState,UnitFileState,FragmentPath,MainPID,ExecStart,Environment $service)

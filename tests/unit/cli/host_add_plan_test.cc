@@ -60,6 +60,8 @@ TEST_F(HostPlanTest, ANewHostGetsEverythingAndThenNothing) {
 TEST_F(HostPlanTest, EachMissingRequirementIsNamed) {
   host_.unit.masked = true;
   EXPECT_THAT(Refusal(), HasSubstr("masked"));
+  host_.docker_is_snap = true;
+  EXPECT_THAT(Refusal(), HasSubstr("from the snap"));
   host_.has_docker = false;
   EXPECT_THAT(Refusal(), HasSubstr("Docker does not run"));
   host_.has_systemd = false;
