@@ -23,6 +23,7 @@ class RouteFollower {
 
   Exit Run() {
     std::set<v1::RouteStep> taken;
+    bool has_gone_back = false;
     for (Exit exit = Exit::kOk;; session_.Explain({Line()})) {
       const grpc::Status status =
           session_.Call(session_.connection().rollouts(), &RouteStub::FindRoute, command_.request,
@@ -31,7 +32,9 @@ class RouteFollower {
           status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED)
         return session_.Fail(status);
       // An older controller has no routes. The plan reports any other error.
-      if (!status.ok()) return command_.plan(nullptr, is_first_);
+      if (!status.ok()) return has_gone_back ? exit : command_.plan(nullptr, is_first_);
+      // Only stopped nodes are left to start. Another plan would undo an earlier upgrade.
+      if (has_gone_back && (route_.step() != v1::ROUTE_STEP_REPAIR || !IsAllowed())) return exit;
       if (!IsAllowed()) return WithoutConsent();
       if (route_.is_preliminary() && !taken.insert(route_.step()).second) {
         session_.Fail("the last step has not lasted: " + route_.text());
@@ -39,6 +42,7 @@ class RouteFollower {
       }
       exit = TakeStep();
       is_first_ = false;
+      has_gone_back = has_gone_back || (IsRollback() && route_.step() == v1::ROUTE_STEP_PLAN);
       if (!route_.is_preliminary() || !LetsContinue(exit)) return exit;
     }
   }
