@@ -246,9 +246,10 @@ class Router {
 
   [[nodiscard]] Route Resume() const {
     const bool retries = HasHold(*open_, PauseCause::kFailure);
-    return WithConsent(
-        {.step = RouteStep::kResume,
-         .text = DescribeOpen() + (retries ? " Drover tries it again." : " Drover resumes it.")});
+    const std::string& image = open_->plan->request.image;
+    const std::string again = " Drover tries it again" + (image.empty() ? "" : " with " + image);
+    return WithConsent({.step = RouteStep::kResume,
+                        .text = DescribeOpen() + (retries ? again + "." : " Drover resumes it.")});
   }
 
   [[nodiscard]] Route Abort() const {

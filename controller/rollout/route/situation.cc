@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/model/display_name.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/repair/diagnosis.h"
@@ -18,7 +19,8 @@ bool KeepsCrashing(const health::NodeHealth& health, const ContainerView& contai
 }
 
 NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& world) {
-  NodeSituation node{*match.spec, match.expected_name.empty() ? match.Name() : match.expected_name};
+  const std::string name = match.expected_name.empty() ? match.Name() : match.expected_name;
+  NodeSituation node{*match.spec, DisplayName(spec, name, match.spec->host, match.spec->service)};
   node.has_agent = match.host != nullptr && match.host->connected;
   if (match.node != nullptr) node.version = ParseVersion(match.node->version);
   if (match.service == nullptr) return node;
