@@ -31,9 +31,13 @@ bool MembersExplained(const CheckInput& in) {
   return std::all_of(
       in.world.cluster.nodes.begin(), in.world.cluster.nodes.end(), [&](const NodeView& node) {
         const std::optional<Version> version = ParseVersion(node.version);
-        return matched.contains(node.id) && version >= ParseVersion(origin.from_version) &&
-               version <=
-                   std::max(ParseVersion(origin.to_version), ParseVersion(in.request.to_version));
+        const std::optional<Version> last =
+            std::max(ParseVersion(origin.to_version), ParseVersion(in.request.to_version));
+        const bool is_earlier_patch =
+            version && last && version <= last && version->major == last->major &&
+            version->minor == last->minor && version >= ParseVersion(origin.from_version);
+        return matched.contains(node.id) &&
+               (node.version == origin.from_version || is_earlier_patch);
       });
 }
 
