@@ -18,6 +18,8 @@
 namespace drover::rollout {
 namespace {
 
+// An operator's pause or abort waits no longer for an agent, counted from its disconnection.
+constexpr Millis kAgentPatience{30'000};
 constexpr Millis kRejoinWait{3'000};
 constexpr Millis kDownPatience{20'000};
 // An operator's pause has seconds for the cleanup, which may take several requests.
@@ -162,6 +164,18 @@ void OnRefused(Engine& e, const std::string& error) {
 }
 
 }  // namespace
+
+Time OverdueAt(const Engine& e) { return *e.r().restoring.restore_since + e.rules().join_timeout; }
+
+Time OverdueAt(const Engine& e, int i) {
+  // A drained host is expected to be away.
+  if (!e.Lost(e.planned(i).host) || e.plan().request.drain) return OverdueAt(e);
+  const bool was_asked =
+      e.r().after_restore == Phase::kAborted || HasHold(e.r(), PauseCause::kOperator);
+  const Millis limit = e.rules().join_timeout;
+  return std::min(OverdueAt(e),
+                  e.ProgressSince(i) + (was_asked ? std::min(limit, kAgentPatience) : limit));
+}
 
 void LeaveWhatCanBeLeft(Engine& e) {
   for (const Outstanding& o : e.r().outstanding) {

@@ -25,8 +25,6 @@ namespace {
 constexpr Millis kStartLimit{300'000};
 constexpr Millis kLookRetry{1'000};
 constexpr Millis kStartRetry{10'000};
-// An operator's pause or abort waits no longer for an agent, counted from its disconnection.
-constexpr Millis kAgentPatience{30'000};
 
 bool Overdue(const Engine& e) { return e.now() > OverdueAt(e); }
 
@@ -252,18 +250,6 @@ bool GivesUpFormer(Engine& e, int i, const Verb& verb, const OperationEnd& end) 
 }
 
 }  // namespace
-
-Time OverdueAt(const Engine& e) { return *e.r().restoring.restore_since + e.rules().join_timeout; }
-
-Time OverdueAt(const Engine& e, int i) {
-  // A drained host is expected to be away.
-  if (!e.Lost(e.planned(i).host) || e.plan().request.drain) return OverdueAt(e);
-  const bool was_asked =
-      e.r().after_restore == Phase::kAborted || HasHold(e.r(), PauseCause::kOperator);
-  const Millis limit = e.rules().join_timeout;
-  return std::min(OverdueAt(e),
-                  e.ProgressSince(i) + (was_asked ? std::min(limit, kAgentPatience) : limit));
-}
 
 bool AnyAwaited(const Engine& e) {
   return std::any_of(e.r().members.begin(), e.r().members.end(),
