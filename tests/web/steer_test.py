@@ -161,13 +161,19 @@ class SteerTest(PageTest):
         self.browser.click("Plan a restart")
         self.browser.see("Start the restart")
         self.assertEqual(paused["id"], self.made("RolloutService/CreatePlan")[-1]["ends"])
-        self.world.route = {"step": "ROUTE_STEP_DECISION", "text": "Decide.", "choices": [{"command": "drover rollback audit"}]}
+        self.world.route = {
+            "step": "ROUTE_STEP_DECISION",
+            "text": "Decide.",
+            "choices": [{"command": "drover rollback audit"}],
+        }
         self.go("cluster/audit")
         self.browser.click("Plan a restart")
         self.browser.see("Decide. Run: drover rollback audit")
         self.world.route = {"step": "ROUTE_STEP_RESUME", "rollout": paused}
         self.browser.click("Plan a restart")
-        self.browser.wait("the rollout", lambda: self.browser.run("return location.hash") == f"#/rollout/{paused['id']}")
+        self.browser.wait(
+            "the rollout", lambda: self.browser.run("return location.hash") == f"#/rollout/{paused['id']}"
+        )
 
     def test_cordon(self):
         self.go("host/h2")

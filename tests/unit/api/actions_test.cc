@@ -113,7 +113,7 @@ TEST(ActionsTest, FitTheState) {
                           "drover rollout pause 7f3c9a1e   # pauses before the next node",
                           HasSubstr("drover rollout abort 7f3c9a1e")));
   rollout.holds = {{rollout::PauseCause::kOperator}};
-  EXPECT_THAT(Commands(rollout)[1], HasSubstr("drover rollout abort"));
+  EXPECT_EQ(Commands(rollout)[1], "drover rollout resume 7f3c9a1e   # withdraws the pause");
   rollout.phase = Phase::kPaused;
   rollout.reason = "an operator asked for it";
   EXPECT_EQ(Commands(rollout)[0], "drover rollout resume 7f3c9a1e   # continues the rollout");
@@ -236,6 +236,7 @@ TEST(ActionsTest, ANodeThatHasReturnedLeavesTheRollbackOfTheOthers) {
 TEST(ActionsTest, AfterAnAttemptHasEmptiedTheNodesTheRollbackNeedsTheSnapshot) {
   Rollout upgrade = Failed();
   upgrade.phase = Phase::kAborted;
+  upgrade.snapshot_done = true;
   Rollout attempt = upgrade;
   attempt.id = RolloutId("b0b0b0b0");
   auto plan = std::make_shared<rollout::Plan>(*upgrade.plan);

@@ -168,7 +168,11 @@ TEST_P(UpgradeHistoryTest, RollbackOfTheCluster) {
       pb::RolloutService::NewStub(served_.channel)->RollBackRollout(&context_, request, &response);
   EXPECT_NE(status.error_code(), grpc::StatusCode::NOT_FOUND);
   const auto& asked = served_.coordinator.undo_asked;
-  EXPECT_EQ(asked.empty() ? "" : asked.front().first, GetParam().last_upgrade);
+  // It never goes back further than the last upgrade.
+  const std::string& last = GetParam().last_upgrade;
+  const bool is_undone =
+      !last.empty() && rollout::UpgradeHistory(newest_).UndoneBy(last) != nullptr;
+  EXPECT_EQ(asked.empty() ? "" : asked.front().first, is_undone ? "" : last);
 }
 
 TEST_P(UpgradeHistoryTest, OfferedRollbacks) {

@@ -364,7 +364,7 @@ TEST_F(AttentionTest, ACrashIsListedWithItsCauseUntilItIsDismissed) {
   const std::string done = std::string("members {state: MEMBER_STATE_DONE ") + kThirdNode + "} ";
   SetRollout("ROLLING", done);
   EXPECT_EQ(Kinds(), "");
-  SetRollout("SUCCEEDED", done + "ended_at {} actions {kind: ACTION_KIND_ROLL_BACK command: 'c'}");
+  SetRollout("SUCCEEDED", done + "ended_at {} next_steps {command: 'c'}");
   ASSERT_EQ(Kinds(), "cluster_node_unhealthy");
   EXPECT_EQ(First().summary(), "logs: n3 has crashed 2 times since the upgrade to 2.19.4");
   EXPECT_EQ(First().command(), "c");
@@ -384,10 +384,11 @@ TEST_F(AttentionTest, TheItemOfAMissingNodeGivesItsVerdict) {
   logs_.sample = NextSample(logs_, seen, state_.now);
   ASSERT_EQ(Kinds(), "cluster_node_missing?");
   EXPECT_EQ(First().reason(), "logs is up\nn3 has exited: x");
-  EXPECT_EQ(First().command(), "drover repair logs --plan");
-  SetRollout("PAUSED", "");
+  EXPECT_EQ(First().command(), "drover repair logs");
+  SetRollout("PAUSED", "next_steps {command: 'on'} next_steps {command: 'back'}");
   ASSERT_EQ(Kinds(), "cluster_node_missing?");
-  EXPECT_THAT(First().command(), HasSubstr("drover rollout show")) << "a repair would be refused";
+  EXPECT_EQ(First().command(), "on");
+  EXPECT_EQ(First().next_steps_size(), 2);
 }
 
 TEST_F(AttentionTest, AnEmptiedClusterIsCriticalAlthoughItIsGreen) {

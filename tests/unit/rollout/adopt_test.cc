@@ -178,9 +178,11 @@ TEST(AdoptPlanTest, WithoutASnapshotItSaysWhatCanBeDoneByHand) {
   EXPECT_THAT(Message(status), AllOf(HasSubstr("backups"), HasSubstr(kAllocation)));
 }
 
-TEST(AdoptPlanTest, AnotherTargetThanTheSnapshotsIsRefused) {
+TEST(AdoptPlanTest, OnlyANewerPatchMayReplaceTheSnapshotsTarget) {
   PlanRequest request = AdoptRequest();
   request.to_version = "2.19.2";
+  EXPECT_TRUE(PlanOf(Interrupted(), request).ok());
+  request.to_version = "3.0.0";
   EXPECT_EQ(PlanOf(Interrupted(), request).status().code(), StatusCode::kInvalidArgument);
 }
 
@@ -313,7 +315,7 @@ class FaultyBuildTest : public ::testing::Test {
 
 TEST_F(FaultyBuildTest, IsReplacedBeforeTheOldVersion) {
   const auto& nodes = h_.rollout().plan->members;
-  EXPECT_THAT(nodes[1].note, HasSubstr("another image of 2.19.1"));
+  EXPECT_THAT(nodes[1].note, HasSubstr("another image of the new version"));
   EXPECT_EQ(nodes[2].name, "os-1");
   ExpectReplaced();
 }

@@ -284,12 +284,14 @@ TEST(Holds, AHoldThatIsReleasedOnTheWayToThePauseStopsNothing) {
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded);
 }
 
-TEST(Holds, AResumeBeforeThePauseIsToldThatItComes) {
+TEST(Holds, AResumeBeforeThePauseWithdrawsIt) {
   Harness h;
   h.Ask(Request::kStart);
   h.Run([&h] { return HasStopped(h.rollout()); });
   h.Ask(Request::kPause);
-  EXPECT_THAT(Message(CanAsk(h.rollout(), Request::kResume)), HasSubstr("is about to pause"));
+  h.Ask(Request::kResume);
+  EXPECT_TRUE(h.rollout().holds.empty());
+  h.Ask(Request::kPause);
   h.Ask(Request::kAbort);
   EXPECT_THAT(Message(CanAsk(h.rollout(), Request::kResume)), HasSubstr("not paused"));
 }

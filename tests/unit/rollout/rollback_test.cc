@@ -76,7 +76,7 @@ TEST(RollbackTest, OfARollThatRunsIsRefused) {
   h.Run([&] { return h.rollout().phase == Phase::kRolling; });
   const auto plan = UndoOf(h);
   EXPECT_EQ(plan.status().code(), StatusCode::kFailedPrecondition);
-  EXPECT_THAT(Message(plan.status()), HasSubstr("drover rollout pause 7f3c9a1e"));
+  EXPECT_THAT(Message(plan.status()), HasSubstr("drover rollback search-prod --continue"));
 }
 
 TEST(RollbackTest, TierOneRebuildsTheUpgradedMembers) {

@@ -63,9 +63,9 @@ TEST(ConvertTest, PlanWritesEveryFieldOfItsMessage) {
   ToProto(plan, &message);
   std::vector<std::string> unset;
   Unset(message, &unset);
-  // One of the recorded settings had no value, of what is adopted, undone and restored.
+  // One of the recorded settings had no value, of what is adopted, undone, restored and taken over.
   const std::string value = "drover.store.v1.SnapshotOrigin.Setting.value";
-  EXPECT_THAT(unset, ElementsAre(value, value, value));
+  EXPECT_THAT(unset, ElementsAre(value, value, value, value));
 }
 
 TEST(ConvertTest, RolloutRoundTrip) {
@@ -106,6 +106,7 @@ TEST(ConvertTest, CampaignRoundTrip) {
   // Of the unreachable: a share by default, so that Fill made it none. A restored setting has no
   // value.
   EXPECT_THAT(unset, ElementsAre("drover.store.v1.SnapshotOrigin.Setting.value",
+                                 "drover.store.v1.SnapshotOrigin.Setting.value",
                                  "drover.store.v1.Amount.percent"));
   DecodeErrors errors;
   EXPECT_TRUE(Same(FromProto(ThroughBytes(message), &errors), campaign)) << message.DebugString();

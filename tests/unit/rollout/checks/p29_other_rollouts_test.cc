@@ -27,9 +27,8 @@ TEST(P29Test, NobodyIsToldToUndoWhatItDoes) {
   EXPECT_NE(RunOne("P6", world).remedy.find("PUT _cluster/settings"), std::string::npos);
   world.other_works = true;
   const CheckResult result = RunOne("P6", world);
-  ExpectBlocks(result, "cluster.routing.allocation.enable");
-  EXPECT_EQ(result.remedy.find("PUT _cluster/settings"), std::string::npos) << result.remedy;
-  EXPECT_NE(result.remedy.find("rollout 1b2c3d4e may have caused this"), std::string::npos);
+  testing::ExpectNotChecked(result, "rollout 1b2c3d4e is changing the cluster");
+  EXPECT_EQ(result.remedy, "");
 }
 
 }  // namespace

@@ -36,12 +36,12 @@ TEST(P4Test, MixedVersions) {
   ExpectBlocks(RunOne("P4", world), "2.18.0");
 }
 
-TEST(P4Test, MixedVersionsOfAPausedRolloutAreLeftToIt) {
+TEST(P4Test, WithoutARepositoryTheOwnerDecidesOnABackup) {
   World world = HealthyWorld();
-  Node(world, "os-2").version = testing::kNew;
-  world.other_rollout = "1b2c3d4e";
-  EXPECT_EQ(RunOne("P4", world).remedy,
-            "finish the open rollout first: drover rollout watch 1b2c3d4e");
+  Node(world, "os-2").version = "2.18.0";
+  ClusterSpec spec = testing::HealthySpec();
+  spec.snapshot = {};
+  EXPECT_TRUE(RunOne("P4", world, spec).remedy.starts_with("decide on a backup"));
 }
 
 TEST(P4Test, MatchesByClusterFileThenHostNameThenAddress) {

@@ -19,14 +19,6 @@ TEST(P8Test, RefusesWhatTheTableRefuses) {
   }
 }
 
-TEST(P8Test, AnotherImageOfTheRunningVersionIsARestart) {
-  PlanRequest request = UpgradeRequest();
-  request.to_version = "2.17.1";
-  request.image = "registry.test/fixed:2.17.1";
-  EXPECT_TRUE(RunOne("P8", HealthyWorld(), HealthySpec(), request)
-                  .remedy.ends_with("drover restart search-prod --image " + request.image));
-}
-
 TEST(P8Test, AReleaseNewerThanTheTablesIsAWarning) {
   PlanRequest request = UpgradeRequest();
   request.to_version = "3.99.0";
