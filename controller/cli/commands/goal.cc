@@ -22,6 +22,14 @@ class RouteFollower {
       : session_(session), args_(args), command_(command) {}
 
   Exit Run() {
+    const Exit exit = TakeSteps();
+    if (exit != Exit::kRefused || !has_changed_) return exit;
+    session_.Say("Only the last step was refused. What Drover did before it remains.", Tone::kWarn);
+    return Exit::kPartlyUpgraded;
+  }
+
+ private:
+  Exit TakeSteps() {
     std::set<v1::RouteStep> taken;
     bool has_gone_back = false;
     for (Exit exit = Exit::kOk;; session_.Explain({Line()})) {
@@ -44,10 +52,10 @@ class RouteFollower {
       is_first_ = false;
       has_gone_back = has_gone_back || (IsRollback() && route_.step() == v1::ROUTE_STEP_PLAN);
       if (!route_.is_preliminary() || !LetsContinue(exit)) return exit;
+      has_changed_ = has_changed_ || route_.step() != v1::ROUTE_STEP_ATTACH;
     }
   }
 
- private:
   [[nodiscard]] bool IsRollback() const {
     return command_.request.goal().kind() == v1::ROLLOUT_KIND_ROLLBACK;
   }
@@ -164,7 +172,7 @@ class RouteFollower {
   const PlanArgs& args_;
   const GoalCommand& command_;
   v1::FindRouteResponse route_;
-  bool is_first_ = true;
+  bool is_first_ = true, has_changed_ = false;
 };
 
 }  // namespace
