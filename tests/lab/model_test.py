@@ -213,7 +213,8 @@ class CasesTest(ShopCase):
         self.addCleanup(hosts.start, [host])
         hosts.kill(host)
         wait_until("the controller to miss the host", lambda: host not in drover.connected(), PATIENCE, every=1)
-        self.follow([(f"drover {goal} --continue --yes", ["exit 2", "says gone for good"]) for goal in (f"upgrade shop --to {NEW}", "repair shop")])
+        for goal in (f"upgrade shop --to {NEW}", "repair shop"):
+            self.follow([(f"drover {goal} --continue --yes", ["exit 2", "says gone for good"])])
 
 
 def add_cases():

@@ -101,7 +101,7 @@ TEST_F(RefusalTest, ATagThatDoesNotExist) {
 
 TEST_F(RefusalTest, ADowngrade) {
   EXPECT_THAT(Upgrade({"--to", "2.16.0"}, kRefused).Text(),
-              AllOf(HasSubstr("P8"), HasSubstr("2.16.0"), HasSubstr("drover rollback")));
+              AllOf(HasSubstr("P8"), HasSubstr("2.16.0"), HasSubstr("choose 2.17.1 or newer")));
 }
 
 TEST_F(RefusalTest, TheSameVersion) {
@@ -210,7 +210,8 @@ TEST_F(RefusalTest, AHostThatIsNotConnected) {
   const Outcome outcome = Upgrade({"--to", "2.19.1"}, kRefused);
 
   MustLab({"drover", "up"});
-  EXPECT_THAT(outcome.Text(), AllOf(HasSubstr("P23"), HasSubstr("h2"), HasSubstr("drover-agent")));
+  EXPECT_THAT(outcome.Text(),
+              AllOf(HasSubstr("host h2 is not connected"), HasSubstr("drover-agent")));
 }
 
 }  // namespace

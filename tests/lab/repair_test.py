@@ -125,7 +125,7 @@ class LongVersionTest(RepairCase):
         self.break_by_up()
         output = self.expect(self.drover(*REPAIR), PAUSED, "To undo the upgrade")
         print(output, file=sys.stderr)
-        self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes", "--detach"), 0)
+        self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes", "--detach"), 0)
         self.expect(self.drover("rollback", ".", "--yes"), 0, "attaching to it", f"Rolled back to {OLD}")
         self.assert_cluster(OLD)
 
@@ -138,7 +138,7 @@ class LongVersionTest(RepairCase):
         self.await_cluster()
         output = self.diagnose("a new cluster", "A backup of", "stop the nodes")
         self.shell(*self.compose, "stop")
-        self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes"), 0)
+        self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes"), 0)
         self.assert_cluster(OLD)
 
     def test_3_on_data_of_1(self):
@@ -236,7 +236,7 @@ class LongCauseTest(RepairCase):
         [found] = json.loads(self.drover("repair", ".", "--plan", "-o", "json").stdout)["nodes"]
         self.assertEqual(found["data_version"], "")
         output = self.refuse("version unknown", "is missing or damaged", "Drover has no command", "/files/copies/")
-        self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes"), 0)
+        self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes"), 0)
         self.assert_cluster(OLD)
 
     def test_another_container_has_the_port(self):

@@ -88,9 +88,12 @@ class SafeguardCase(SingleHostCase):
         self.assertEqual(self.file.read_text(), text)
         return output
 
+    def resume(self):
+        return self.drover("--local", "rollout", "resume", self.rollout()["id"], "--watch")
+
     def fix_and_resume(self, output, nodes):
         registry.tag(NEW, "opensearch", "late")
-        self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), 0)
+        self.expect(self.type_hint(output, r"upgrade \S+ --to .*", "--continue", "--yes"), 0)
         replayed = self.expect(self.drover("--local", "rollout", "watch", self.rollout()["id"]), 0, "Upgraded to")
         self.assertNotIn("was down for", replayed)
         self.assert_cluster(NEW, nodes)
@@ -139,7 +142,7 @@ class LongReturnTest(SafeguardCase):
         self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node"))
         self.seed()
         self.write_large_index()
-        output = self.fail_and_return(1)
+        self.fail_and_return(1)
         self.call("PUT", "/returned/_doc/1?refresh", {})
         self.edit(OLD, NEW)
         self.shell(*self.compose, "up", "-d")
@@ -147,7 +150,7 @@ class LongReturnTest(SafeguardCase):
         self.call("PUT", "/later/_doc/1?refresh", {})
         before = self.snapshot()
         self.expect(self.drover("rollback", ".", "--plan"), 0, "loses 2 operations")
-        self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), 0, "To go back")
+        self.expect(self.resume(), 0, "To go back")
         self.assertEqual(self.snapshot(), before)
         self.assert_cluster(NEW)
         self.assertEqual(self.call("GET", "/later/_count")["count"], 1)
@@ -163,13 +166,13 @@ class LongReturnTest(SafeguardCase):
         self.shell(*self.compose, "down")
         self.edit("./opensearch-data:", "empty:")
         self.edit("services:", "volumes: {empty: {}}\nservices:")
-        print(self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), PAUSED, "without its data"), file=sys.stderr)
+        print(self.expect(self.resume(), PAUSED, "without its data"), file=sys.stderr)
         self.assertEqual(self.shell(*self.compose, "ps", "-aq"), "")
         self.shell(*self.compose, "create")  # as an agent leaves it that dies after the refusal
-        print(self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), PAUSED, "without its data"), file=sys.stderr)
+        print(self.expect(self.resume(), PAUSED, "without its data"), file=sys.stderr)
         self.assertEqual(self.shell(*self.compose, "ps", "-aq"), "")
         self.edit("- empty:", "- ./opensearch-data:")
-        self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), PAUSED, f"was started again and runs {OLD}")
+        self.expect(self.resume(), PAUSED, f"was started again and runs {OLD}")
         self.assert_cluster(OLD)
         self.fix_and_resume(output, 1)
 
@@ -193,7 +196,7 @@ class LongReturnTest(SafeguardCase):
         rolled_back = self.expect(self.drover("rollback", ".", "--yes"), 0)
         write_file(self.directory / "faults/fault-one", "jvm-option")
         failed = self.expect(self.type_hint(rolled_back, r"rollout revert \w+", "--yes"), PAUSED)
-        self.expect(self.type_hint(failed, r"rollout rollback \w+", "--yes"), 0)
+        self.expect(self.type_hint(failed, r"(rollout )?rollback \S+", "--yes"), 0)
         self.assert_cluster(OLD)
 
     def test_an_image_with_another_data_path_stops_nothing(self):
@@ -216,7 +219,7 @@ class LongReturnTest(SafeguardCase):
         self.call("POST", "/large/_forcemerge?max_num_segments=1")
         self.shell(*self.compose, "stop")
         run(["chown", "-R", "1001:1001", data])
-        self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes"), 0, "Rolled back")
+        self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes"), 0, "Rolled back")
         self.assert_cluster(OLD)
         self.assertEqual(self.call("GET", "/large/_count")["count"], 3)
 

@@ -308,7 +308,7 @@ volumes:
             if command.returncode == PAUSED:
                 # After a reboot, restart: always starts a node whose volume is being backed up.
                 output = self.expect(self.drover(*UPGRADE), PAUSED, "only while it is stopped")
-                self.expect(self.type_hint(output, r"rollout resume \w+"), 0)
+                self.expect(self.type_hint(output, r"upgrade \S+ --to .* --continue --yes"), 0)
             elif step is None:
                 break
         self.assertEqual(command.returncode, 0, self.drover("--local", "events").stdout)

@@ -190,7 +190,7 @@ class Router {
     const std::string& host = gone.front()->member.host;
     return Decide(
         "The agent of host " + host + " is not connected. Decide whether the host " +
-        "comes back. If it does, start it and its agent. If it is gone for good, remove " +
+        "comes back. If it does, start it and drover-agent. If it is gone for good, remove " +
         Place(gone.front()->member) +
         " from the members in the cluster file, and run: " + "drover cluster apply FILE");
   }
