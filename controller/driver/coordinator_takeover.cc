@@ -10,6 +10,7 @@
 #include "controller/rollout/phases/preparing.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"

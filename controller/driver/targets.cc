@@ -54,7 +54,7 @@ class TargetLookup {
       request_.image = WithRevision(request_.image, FirstHopOf(request_), /*is_named=*/true);
       if (*target != running_.opensearch || !IsUniform()) return ExactTarget{request_};
       request_.image = Filled(request_.image);
-      return FromImage(*target);
+      return FromImage(target);
     }
     if (*target == running_.Tag() && !running_.prerelease && IsUniform()) return Reached();
     if (!rollout::IsVendorTag(running_, *target)) return InRunningForm();

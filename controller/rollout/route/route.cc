@@ -5,6 +5,7 @@
 
 #include "common/base/version_range.h"
 #include "common/base/words.h"
+#include "common/health/node_verdict.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/rollback/rollback.h"
