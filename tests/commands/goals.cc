@@ -77,7 +77,9 @@ bool NeedsOwner(const Owner& owner, const Sequence& sequence) {
   }
   if (sequence.goal != "rollback") return false;
   // Older backups lack what the version in between has written.
-  if (says("Drover has not upgraded") && IsChangedByHand(sequence)) return true;
+  if ((says("Drover has not upgraded") || says("Drover did not upgrade")) &&
+      IsChangedByHand(sequence))
+    return true;
   return (says("no backup") || says("there is no rollback")) && !HasBackup(owner.site);
 }
 

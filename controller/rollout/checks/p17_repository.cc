@@ -88,6 +88,14 @@ Finding RunP17(const CheckInput& in) {
                 (comes ? "; this restart applies the change" : ""));
   }
   if (in.spec.snapshot.repository.empty() && !in.request.adopt) {
+    const std::vector<NodeView>& nodes = in.world.cluster.nodes;
+    const auto differs = [&nodes](const NodeView& one) { return one.version != nodes[0].version; };
+    if (std::ranges::any_of(nodes, differs)) {
+      return Block(state.finding.evidence,
+                   "decide on a backup, since only a rolling upgrade can finish one that has "
+                   "begun: drover snapshot setup " +
+                       in.spec.name + ", or add --own-backup NAME --reason TEXT");
+    }
     return Block(
         state.finding.evidence,
         "an upgrade needs a backup. Choose one:\n"
