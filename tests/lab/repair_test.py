@@ -126,7 +126,7 @@ class LongVersionTest(RepairCase):
         output = self.expect(self.drover(*REPAIR), PAUSED, "To undo the upgrade")
         print(output, file=sys.stderr)
         self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes", "--detach"), 0)
-        self.expect(self.drover("rollback", ".", "--yes"), 0, "attaching to it", f"Rolled back to {OLD}")
+        self.expect(self.drover("rollback", ".", "--yes"), 0, "Attaching to it", f"Rolled back to {OLD}")
         self.assert_cluster(OLD)
 
     def test_the_volume_was_removed_after_an_upgrade(self):
