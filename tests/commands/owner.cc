@@ -179,8 +179,9 @@ void Owner::EndFaults() {
 }
 
 void Owner::SendRequestsLeftByClose() {
-  if (!site.cluster.HasManager()) return;
+  if (!site.cluster.HasManager() || left_by_close_.empty()) return;
   for (const std::string& request : std::exchange(left_by_close_, {})) CarryOut(request);
+  drover.Pass(70s);  // OpenSearch delays the replicas of a node that has left for a minute
 }
 
 void Owner::FollowAdvice() {
