@@ -324,7 +324,11 @@ class Router {
     const std::optional<Version> target = goal_.kind == Kind::kRestart ? newest : target_;
     if (!newest || !target || goal_.from_files || !IsSameMinor(*newest, *target)) return "";
     const bool has_failed = std::ranges::any_of(down, [&](const NodeSituation* node) {
-      return node->version == newest && (node->has_failed || HasFailedOnUpgrade(*node));
+      const bool was_stopped_after_fault =
+          node->progress != nullptr && node->progress->failure &&
+          health::IsFaultOfContainer(node->progress->failure->cause);
+      return node->version == newest &&
+             (node->has_failed || was_stopped_after_fault || HasFailedOnUpgrade(*node));
     });
     const bool is_upgraded = s_.upgrade != nullptr || newest != s_.Oldest();
     if (target != newest && !(has_failed && is_upgraded)) return "";
