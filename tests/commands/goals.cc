@@ -104,7 +104,8 @@ void ReachGoal(Owner& owner, const Sequence& sequence) {
     owner.Type(command, [limit = Now() + 2h] { return Now() < limit; });
     if (NeedsOwner(owner, sequence)) return;
     owner.SendRequestsLeftByClose();
-    owner.drover.Pass(15s);
+    // After a refusal, OpenSearch may only be delaying the replicas of a node that has left.
+    owner.drover.Pass(owner.last_result.exit == 2 ? 70s : 15s);
     missing = goes_back ? MissesOldVersion(owner) : MissesImage(owner, image);
     if (missing.empty()) return;
   }

@@ -142,8 +142,11 @@ void Owner::Follow(const std::string& printed, const std::function<bool()>& duri
     CarryOut(printed);
     return drover.Pass(kBootTime);
   }
+  const std::string running = TagOf(site.hosts.front().Container().image);
+  const std::string version =
+      printed.starts_with("drover restart") ? running.substr(0, running.find('-')) : target_;
   std::string command = absl::StrReplaceAll(
-      printed, {{" IMAGE", " " + ImageOf(target_ + "-fixed")}, {" VERSION", " " + target_}});
+      printed, {{" IMAGE", " " + ImageOf(version + "-fixed")}, {" VERSION", " " + target_}});
   const bool may_stop_all =
       StartsWithAny(command, {"drover upgrade", "drover restart", "drover cluster adopt"});
   if (may_stop_all && site.hosts.size() == 1 && !absl::StrContains(command, "--accept-downtime"))
