@@ -37,7 +37,8 @@ class DrainTest(unittest.TestCase):
         self.assertRegex(self.site.drover("status"), f"{HOST}.*drained")
         self.show("hosts", f"affects {CLUSTER}", "drained")
         self.until("the metric", lambda: self.site.query(f'drover_host_drain{{host="{HOST}",state="drained"}}'))
-        self.assertIn(f"host {HOST} is in maintenance", self.site.drover("restart", CLUSTER, "--yes", check=False))
+        with self.assertRaisesRegex(AssertionError, f"Host {HOST} is in maintenance"):
+            self.site.drover("restart", CLUSTER, "--yes")
 
         self.until("a notification", self.site.receiver.unresolved)
         self.until("the alert", lambda: self.site.query(f'ALERTS{{alertname="DroverHostHoldOverdue",host="{HOST}"}}'))
