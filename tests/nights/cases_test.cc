@@ -154,7 +154,7 @@ TEST_F(NightTest, ReportsACrashOfTheNextDay) {
   Expect(0, "ok: ");
   fleet_.PassDay();
   Expect(10, "has crashed once since the upgrade");
-  Expect(10, "OutOfMemoryError; next: drover rollout rollback");
+  Expect(10, "OutOfMemoryError; next: drover rollback");
 }
 
 TEST_F(NightTest, WatchesAgainAfterAReboot) {
