@@ -199,7 +199,7 @@ function put(id, name, action) {
   });
 }
 
-/** One way on and one way back, as the command line prints them. @param {Api.Action[]} steps */
+/** The commands that continue and roll back, as the CLI prints them. @param {Api.Action[]} steps */
 export const nextSteps = (steps) =>
   steps.map((step) => command(step.command, step.cost ? `It ${step.cost}.` : step.text));
 

@@ -1,4 +1,4 @@
-// Chooses one way on and one way back from a rollout's actions, as commands that name a goal.
+// Chooses from a rollout's actions one command that continues and one that rolls back.
 // Declared in actions.h.
 #include <optional>
 
