@@ -61,4 +61,10 @@ std::optional<std::string> FromBase64(const std::string& text) {
   return bytes;
 }
 
+std::string ShellCommand(const std::vector<std::string>& words) {
+  std::string command;
+  for (const std::string& word : words) command += (command.empty() ? "" : " ") + ShellWord(word);
+  return command;
+}
+
 }  // namespace drover

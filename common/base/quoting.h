@@ -25,6 +25,9 @@ std::string ToBase64(const std::string& bytes);
 // Nothing unless `text` is padded Base64 without white space.
 std::optional<std::string> FromBase64(const std::string& text);
 
+// A program with its arguments, as a shell reads it.
+std::string ShellCommand(const std::vector<std::string>& words);
+
 }  // namespace drover
 
 #endif  // DROVER_COMMON_BASE_QUOTING_H_

@@ -16,6 +16,8 @@ enum class AccessFault : uint8_t {
   kAgentUnreachable,  // so it is not known whether its policy allows a tunnel
   kCertificate,
   kNoTunnel,    // refused by the host's policy, an old agent or a missing route
+  kNoManager,   // 503, because no cluster manager is elected
+  kOverloaded,  // 429 from a circuit breaker
   kPermission,  // 403
   kLogin,       // 401
   kLocalFile,   // the controller cannot read a certificate, key or password

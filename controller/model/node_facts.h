@@ -16,6 +16,7 @@ struct UnusedVolume {
   std::string name, version;
   std::vector<std::string> indexes;
   Time written_at;
+  std::string node_id = {};
 };
 
 struct NodeFacts {
@@ -38,6 +39,7 @@ struct NodeFacts {
   std::vector<UnusedVolume> unused_volumes = {};
   std::string unused_volumes_error = {}, env_file = {}, password_variable = {};
   bool moved = false;
+  std::map<uint32_t, std::string> taken_ports = {};
 };
 
 }  // namespace drover::rollout

@@ -249,6 +249,8 @@ struct ClusterObservation {
   std::string security_upgrade;
   std::vector<TaskView> tasks;
   std::string tasks_error;  // why `tasks` may be incomplete
+  // Node name → why it rejects requests. Only where it was asked for. `nodes` may lack such a node.
+  std::map<std::string, std::string> rejections;
 
   const NodeView* NodeNamed(const std::string& name) const;
   const NodeView* NodeWithId(const std::string& id) const;

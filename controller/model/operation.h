@@ -237,7 +237,8 @@ struct OperationEnd {
   // See StopServiceResult and RestoreContainerResult in drover.agent.v1.
   bool skipped_hooks = false;
   std::vector<std::string> differences = {};
-  bool nothing_moved = false;  // a RestoreVolume or SetAsideVolume that failed
+  bool nothing_moved = false;             // a RestoreVolume or SetAsideVolume that failed
+  health::DashboardsRun dashboards = {};  // AwaitAnswer; not from older agents
   bool operator==(const OperationEnd&) const = default;
 };
 
@@ -277,7 +278,9 @@ struct ContainerView {
   std::vector<Process> processes;
   std::vector<std::string> addresses = {};  // in its networks
   bool host_network = false;
-  std::optional<health::NodeRun> run = std::nullopt;  // older agents do not report it
+  std::optional<health::NodeRun> run = std::nullopt;               // older agents do not report it
+  std::string health_output = {};                                  // of a health check that fails
+  std::optional<health::DashboardsRun> dashboards = std::nullopt;  // like `run`
 };
 
 // "HOST/PROJECT/SERVICE" → its container as last reported, or no value if it has none. A service is
@@ -367,6 +370,9 @@ struct ServiceView {
   std::optional<BackupEstimate> backup = std::nullopt;
   // Why its data could not be restored or set aside; empty if it could. No value: not checked.
   std::optional<std::string> restore_obstacle = std::nullopt;
+  // These two are described in drover.agent.v1.Service. Not from older agents.
+  std::map<std::string, std::string> depends_on = {};
+  std::vector<std::string> compose = {};
 };
 
 struct ProjectView {

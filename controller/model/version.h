@@ -26,6 +26,10 @@ ImageReference ParseImage(const std::string& image);
 // `image` with its tag replaced by `tag`, without a digest.
 std::string WithTag(const std::string& image, const std::string& tag);
 
+inline bool IsSameMinor(const Version& one, const Version& other) {
+  return one.major == other.major && one.minor == other.minor;
+}
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_MODEL_VERSION_H_

@@ -41,8 +41,9 @@ concept HasFields = requires {
   };
 // NOLINTEND(bugprone-macro-parentheses)
 
+DROVER_STORED(rollout::CheckProblem, evidence, remedy)
 DROVER_STORED(rollout::CheckResult, id, title, verdict, evidence, remedy, waived_by, waived_reason,
-              not_checked, subjects)
+              not_checked, subjects, problems, runs_later, needs_admin_certificate)
 DROVER_STORED(rollout::Waiver, check, reason, by)
 DROVER_STORED(rollout::MemberSpec, host, project, service, node)
 DROVER_STORED(rollout::CompanionSpec, host, project, service, image)
@@ -61,14 +62,14 @@ DROVER_STORED(rollout::ClusterSpec, name, endpoints, tls, auth, snapshot, member
               service, rules, labels, stay, windows, external_files, hooks)
 DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, always,
               booted_before, campaign, earlier_snapshot, outage, hides_cluster)
-DROVER_STORED(rollout::BackupContents, inventory, settings, policies, images)
+DROVER_STORED(rollout::BackupContents, inventory, settings, policies, images, is_copy)
 DROVER_STORED(rollout::Takeover, rollout, settings, policies, exclusions)
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
               leave_failed, unattended, resolved, target_notes, lookup, rejected_elsewhere,
               companion_images, repair, min_healthy_time, companions_only, backup_only, restored,
-              takeover)
+              takeover, min_release_age)
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
