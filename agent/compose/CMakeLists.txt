@@ -21,6 +21,7 @@ drover_room(drover_compose
     hooks/systemd_units.cc
     inspection/answer.cc
     inspection/compare.cc
+    inspection/dashboards_runs.cc
     inspection/edits.cc
     inspection/field_differences.cc
     inspection/find_processes.cc
@@ -31,6 +32,7 @@ drover_room(drover_compose
     inspection/node_facts.cc
     inspection/node_runs.cc
     inspection/report.cc
+    inspection/taken_ports.cc
     inspection/watch.cc
     inspection/writable_layer.cc
     operations/await_answer.cc
@@ -77,6 +79,7 @@ drover_room(drover_compose
     project/shell_variables.cc
     project/variables.cc
     project/yaml_lookup.cc
+    containers/dashboards_log.cc
     containers/dashboards_probe.cc
     operations/pulled_images.cc
     editing/mount_editor.cc

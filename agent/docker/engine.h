@@ -26,6 +26,13 @@ struct EngineInfo {
   std::string own_api_version = {};  // the newest that it supports
 };
 
+struct ContainerPort {
+  std::string host_ip;
+  uint32_t host_port = 0;
+  uint32_t container_port = 0;
+  bool ephemeral = false;  // the Engine chooses the host port at each start
+};
+
 struct ContainerSummary {
   std::string id;
   std::string name;  // without the leading slash
@@ -33,6 +40,7 @@ struct ContainerSummary {
   std::string image_id;
   std::string state;
   std::map<std::string, std::string> labels;
+  std::vector<ContainerPort> ports = {};  // the TCP ports that it publishes now
 };
 
 struct ContainerMount {
@@ -55,13 +63,6 @@ struct VolumeDetail {
   std::string driver;                          // "local", or a plugin's name
   std::map<std::string, std::string> options;  // what its driver was given: "type", "device", "o"
   std::string mountpoint = {};
-};
-
-struct ContainerPort {
-  std::string host_ip;
-  uint32_t host_port = 0;
-  uint32_t container_port = 0;
-  bool ephemeral = false;  // the Engine chooses the host port at each start
 };
 
 struct ContainerNetwork {
@@ -109,6 +110,7 @@ struct ContainerDetail {
   ContainerFields fields = {};
   bool stopping = false;      // it still runs after its stop signal; only Podman reports this
   std::string manifest = {};  // the digest of its image's manifest; only with the containerd store
+  std::string health_output = {};  // of its last health check; may hold secrets
 };
 
 enum class FileChange { kChanged, kAdded, kDeleted };  // numbered as in the Engine's API

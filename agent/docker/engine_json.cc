@@ -138,6 +138,8 @@ ContainerDetail ToDetail(const json& object) {
   result.stopping = result.state == "running" && !state.value("Running", true);
   result.health = Text(Object(state, "Health"), "Status");
   if (result.health == "none") result.health.clear();
+  for (const json& check : Object(state, "Health").value("Log", json()))
+    result.health_output = Text(check, "Output");
   result.error = Text(state, "Error");
   result.pid = Number(state, "Pid");
   result.exit_code = static_cast<int>(Number(state, "ExitCode"));
@@ -227,6 +229,11 @@ StatusOr<std::vector<ContainerSummary>> ParseContainerList(const std::string& te
       entry.image_id = Text(object, "ImageID");
       entry.state = DockerState(Text(object, "State"));
       entry.labels = TextMap(object, "Labels");
+      for (const json& port : object.value("Ports", json())) {
+        if (Text(port, "Type") == "tcp" && Number(port, "PublicPort") > 0)
+          entry.ports.push_back(
+              {Text(port, "IP"), static_cast<uint32_t>(Number(port, "PublicPort"))});
+      }
       result.push_back(std::move(entry));
     }
     return result;

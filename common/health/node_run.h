@@ -20,7 +20,10 @@ enum class Cause : uint8_t {
   kNotJoined,
   kUnreachable,
   kDiskFull,
-  kChanged
+  kChanged,
+  kRejectsRequests,
+  kHealthCheck,
+  kNotReady  // of Dashboards
 };
 
 // See drover.agent.v1.NodeRun.
@@ -33,6 +36,20 @@ struct NodeRun {
   std::string root_cause = {};
   bool disk_full = false;
   bool operator==(const NodeRun&) const = default;
+};
+
+// See drover.agent.v1.DashboardsRun.
+struct DashboardsRun {
+  std::optional<int> status_code = std::nullopt;
+  bool red = false;
+  std::string message = {};
+  bool migrating = false;
+  std::string awaited_index = {};
+  std::optional<int> last_exit_code = std::nullopt;
+  bool files_edited = false;
+
+  [[nodiscard]] bool IsReady() const { return status_code > 0 && status_code < 500 && !red; }
+  bool operator==(const DashboardsRun&) const = default;
 };
 
 }  // namespace drover::health

@@ -126,6 +126,8 @@ std::optional<NodeHealth> JudgeContainer(const Facts& facts, const ContainerFact
 NodeHealth JudgeService(const Facts& facts) {
   const bool is_overdue = facts.waited > facts.limit;
   NodeHealth starting{State::kStarting, Cause::kNone, "is starting"};
+  if (!facts.rejection.empty())
+    return {State::kFailed, Cause::kRejectsRequests, "rejects requests", facts.rejection};
   if (facts.port_closed) {
     if (!is_overdue && !(facts.container && facts.container->run.started)) return starting;
     if (facts.in_cluster == true || (facts.container && facts.container->run.started)) {
@@ -141,8 +143,15 @@ NodeHealth JudgeService(const Facts& facts) {
       return {State::kFailed, Cause::kUnreachable, "runs, but does not answer its clients",
               facts.endpoint_error};
     }
-    if (facts.changes.empty()) return {State::kServing, Cause::kNone, "serves"};
-    return {State::kImpaired, Cause::kChanged, ListInWords(facts.changes)};
+    if (!facts.changes.empty())
+      return {State::kImpaired, Cause::kChanged, ListInWords(facts.changes)};
+    if (facts.container && facts.container->health_check_fails && !facts.waiting_services.empty()) {
+      return {State::kImpaired, Cause::kHealthCheck,
+              "answers, but " + ListInWords(facts.waiting_services) +
+                  " cannot start, because its Docker health check fails",
+              facts.container->health_output};
+    }
+    return {State::kServing, Cause::kNone, "serves"};
   }
   if (!facts.container) {
     return {State::kUnknown, Cause::kNone,
@@ -175,15 +184,40 @@ NodeHealth JudgeNode(const Facts& facts) {
   return *container;
 }
 
+NodeHealth JudgeDashboards(DashboardsFacts facts) {
+  const DashboardsRun& run = facts.run;
+  ContainerFacts& container = facts.container;
+  container.run = {.last_exit_code = run.last_exit_code, .root_cause = run.message};
+  const bool keeps_exiting = container.restarts > 1 && container.age < kLongestBoot &&
+                             run.last_exit_code.value_or(0) != 0 && HasCrashed(container);
+  if (!Runs(container) || keeps_exiting) return JudgeNode({.container = container});
+  if (!run.status_code) return {State::kUnknown, Cause::kNone, "could not be asked"};
+  if (run.IsReady()) return {State::kServing, Cause::kNone, "serves"};
+  if (run.red && facts.waited > kDashboardsGrace)
+    return {State::kFailed, Cause::kNotReady, "is red", run.message};
+  NodeHealth not_ready{State::kFailed, Cause::kNotReady, "did not become ready", run.message};
+  if (!run.awaited_index.empty() && facts.waited > kDashboardsGrace) {
+    not_ready.root_cause = "an unfinished migration has left the index " + run.awaited_index +
+                           ". Unless another Dashboards is migrating now, send DELETE /" +
+                           run.awaited_index + " to OpenSearch, and restart Dashboards";
+    return not_ready;
+  }
+  if (run.migrating)
+    not_ready.root_cause = "it is still migrating its saved objects; do not stop it";
+  return facts.waited > facts.limit ? not_ready
+                                    : NodeHealth{State::kStarting, Cause::kNone, "is starting"};
+}
+
 std::string Name(State state) {
   constexpr std::array kNames = {"unknown", "starting", "serving", "impaired", "failed", "stopped"};
   return kNames.at(static_cast<size_t>(state));
 }
 
 std::string Name(Cause cause) {
-  constexpr std::array kNames = {"",          "exited",        "hangs",      "restart_loop",
-                                 "crashed",   "out_of_memory", "not_joined", "unreachable",
-                                 "disk_full", "changed"};
+  constexpr std::array kNames = {
+      "",           "exited",      "hangs",     "restart_loop", "crashed",          "out_of_memory",
+      "not_joined", "unreachable", "disk_full", "changed",      "rejects_requests", "health_check",
+      "not_ready"};
   const auto index = static_cast<size_t>(cause);
   return index < kNames.size() ? kNames[index] : "";
 }

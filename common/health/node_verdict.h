@@ -26,6 +26,7 @@ struct ContainerFacts {
   bool health_check_fails = false;
   Millis age{};      // of the present run
   NodeRun run = {};  // an older agent reports none of this
+  std::string health_output = {};
 };
 
 // No value: that could not be read, or was not checked.
@@ -34,6 +35,9 @@ struct Facts {
   std::optional<bool> in_cluster = std::nullopt;
   bool port_closed = false;         // it does not listen where its clients connect
   std::string endpoint_error = {};  // of an endpoint at which it answered before
+  std::string rejection = {};       // why it rejects requests
+  // Services that do not start until its Docker health check passes.
+  std::vector<std::string> waiting_services = {};
   // What it has lost since before its stop; each follows its name.
   std::vector<std::string> changes = {};
   bool had_joined = false;  // with this container
@@ -59,11 +63,23 @@ struct NodeHealth {
 
 NodeHealth JudgeNode(const Facts& facts);
 
+// How long Dashboards may be red, or wait for another one's migration.
+inline constexpr Millis kDashboardsGrace = std::chrono::seconds(30);
+
+struct DashboardsFacts {
+  ContainerFacts container;
+  DashboardsRun run;
+  // For how long it has had a cluster that serves, and how long it may take to become ready.
+  Millis waited{}, limit{};
+};
+
+NodeHealth JudgeDashboards(DashboardsFacts facts);
+
 // A node that has left may instead have been stopped by its owner, or have a change that the owner
 // can accept. No container frees a disk.
 inline bool IsFaultOfContainer(Cause cause) {
   return cause != Cause::kNone && cause != Cause::kNotJoined && cause != Cause::kChanged &&
-         cause != Cause::kDiskFull;
+         cause != Cause::kDiskFull && cause != Cause::kHealthCheck;
 }
 
 // In OpenSearch's default range.

@@ -201,6 +201,8 @@ rollout::ContainerView ToView(const pb::Container& container, Millis clock_offse
   }
   view.host_network = container.host_network();
   if (container.has_run()) view.run = ToNodeRun(container.run());
+  if (container.has_dashboards()) view.dashboards = ToDashboardsRun(container.dashboards());
+  view.health_output = container.health_output();
   view.restart_policy = container.restart_policy();
   view.image_bytes = container.image_bytes();
   for (const pb::Process& process : container.processes())
@@ -240,6 +242,8 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   view.image = service.image();
   view.image_id = service.image_id();
   view.built = service.built();
+  view.depends_on.insert(service.depends_on().begin(), service.depends_on().end());
+  view.compose.assign(service.compose().begin(), service.compose().end());
   if (const pb::BackupEstimate& backup = service.backup(); service.has_backup()) {
     view.backup = {backup.copied_bytes(), backup.directory(), backup.device(), backup.free_bytes(),
                    backup.on_data_disk()};

@@ -95,6 +95,18 @@ void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd*
   out->differences.assign(differences.begin(), differences.end());
   out->status_code = static_cast<int>(end.await_answer().status_code());
   if (end.has_await_answer()) out->path = end.await_answer().path();
+  out->dashboards = ToDashboardsRun(end.await_answer().dashboards());
+}
+
+health::DashboardsRun ToDashboardsRun(const agent::v1::DashboardsRun& run) {
+  health::DashboardsRun out{.red = run.red(),
+                            .message = run.message(),
+                            .migrating = run.migrating(),
+                            .awaited_index = run.awaited_index(),
+                            .files_edited = run.files_edited()};
+  if (run.has_status_code()) out.status_code = static_cast<int>(run.status_code());
+  if (run.has_last_exit_code()) out.last_exit_code = run.last_exit_code();
+  return out;
 }
 
 health::NodeRun ToNodeRun(const agent::v1::NodeRun& run) {
@@ -131,6 +143,7 @@ std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts
   out->locations = {facts.locations().begin(), facts.locations().end()};
   out->compose = {facts.compose().begin(), facts.compose().end()};
   out->moved = facts.moved();
+  out->taken_ports = {facts.taken_ports().begin(), facts.taken_ports().end()};
   out->env_file = facts.env_file();
   out->password_variable = facts.password_variable();
   out->unused_volumes_error = facts.unused_volumes_error();
@@ -138,7 +151,8 @@ std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts
     out->unused_volumes.push_back({one.name(),
                                    rollout::DecodeVersionId(one.version()),
                                    {one.indexes().begin(), one.indexes().end()},
-                                   ToTime(one.written_at())});
+                                   ToTime(one.written_at()),
+                                   one.node_id()});
   }
   out->version = rollout::DecodeVersionId(facts.version());
   for (const auto& index : facts.indexes())

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <nlohmann/json.hpp>
 
 #include "agent/compose/containers/container_variable.h"
 #include "agent/compose/project/service_settings.h"
@@ -52,16 +53,35 @@ std::vector<std::string> DashboardsConfigFiles(const std::string& process,
   return files;
 }
 
-StatusOr<int> ProbeStatusCode(const std::string& address, uint16_t port, const std::string& path) {
-  const auto deadline = [] { return std::chrono::steady_clock::now() + kProbeTimeout; };
+// A red Dashboards also answers 200.
+ProbeResult ReadStatusAnswer(int status_code, const std::string& path, const std::string& body) {
+  using Pointer = nlohmann::json::json_pointer;
+  ProbeResult result{status_code, path};
+  const auto answer = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
+  const Pointer state("/status/overall/state"), parts("/status/statuses");
+  if (!answer.contains(state) || answer[state] != "red") return result;
+  result.red.emplace();
+  for (const auto& part : answer.contains(parts) ? answer[parts] : nlohmann::json()) {
+    const bool explains = part.contains("message") && part["message"].is_string() &&
+                          (!part.contains("state") || part["state"] == "red");
+    if (explains && result.red->empty()) result.red = part["message"].get<std::string>();
+  }
+  return result;
+}
+
+StatusOr<ProbeResult> RequestStatus(const std::string& address, uint16_t port,
+                                    const std::string& path, Millis timeout) {
+  const auto deadline = [timeout] { return std::chrono::steady_clock::now() + timeout; };
   const auto plain = CallContainer({address, port, "GET", path}, {deadline()}, kLongestProbeAnswer);
   // Some TLS servers answer plain HTTP with 400.
-  if (plain.ok() && plain->status_code != 400) return plain->status_code;
-  const RegistryUrl url{.tls = true, .host = address + ":" + std::to_string(port), .target = path};
-  const auto secure = SendToRegistry({.url = url, .verify = false}, deadline());
-  if (secure.ok()) return secure->status;
-  if (plain.ok()) return plain->status_code;
-  return secure.status();
+  if (!plain.ok() || plain->status_code == 400) {
+    const RegistryUrl url{
+        .tls = true, .host = address + ":" + std::to_string(port), .target = path};
+    const auto secure = SendToRegistry({.url = url, .verify = false}, deadline());
+    if (secure.ok()) return ReadStatusAnswer(secure->status, path, secure->body);
+    if (!plain.ok()) return secure.status();
+  }
+  return ReadStatusAnswer(plain->status_code, path, plain->body);
 }
 
 }  // namespace
@@ -90,13 +110,11 @@ std::vector<std::string> FindBasePaths(const std::string& proc, const ContainerD
 
 StatusOr<ProbeResult> ProbeDashboards(const std::string& address, uint16_t port,
                                       const std::string& path,
-                                      const std::vector<std::string>& base_paths) {
-  ProbeResult result{0, path};
-  DROVER_ASSIGN_OR_RETURN(result.status_code, ProbeStatusCode(address, port, path));
+                                      const std::vector<std::string>& base_paths, Millis timeout) {
+  DROVER_ASSIGN_OR_RETURN(ProbeResult result, RequestStatus(address, port, path, timeout));
   for (const std::string& base : base_paths) {
     if (result.status_code != 404) break;
-    result.path = base + path;
-    DROVER_ASSIGN_OR_RETURN(result.status_code, ProbeStatusCode(address, port, result.path));
+    DROVER_ASSIGN_OR_RETURN(result, RequestStatus(address, port, base + path, timeout));
   }
   return result;
 }

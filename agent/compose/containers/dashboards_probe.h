@@ -3,6 +3,7 @@
 #define DROVER_AGENT_COMPOSE_CONTAINERS_DASHBOARDS_PROBE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,13 +21,16 @@ std::vector<std::string> FindBasePaths(const std::string& proc, const ContainerD
 struct ProbeResult {
   int status_code = 0;
   std::string path;
+  // The answer says that Dashboards is red, and why.
+  std::optional<std::string> red = std::nullopt;
 };
 
 // Requests `path`, and after a 404 the same below each base path: either Dashboards or a proxy may
 // rewrite it. Uses TLS if plain HTTP fails. Sends no credentials, and verifies no certificate.
 StatusOr<ProbeResult> ProbeDashboards(const std::string& address, uint16_t port,
                                       const std::string& path,
-                                      const std::vector<std::string>& base_paths);
+                                      const std::vector<std::string>& base_paths,
+                                      Millis timeout = kProbeTimeout);
 
 }  // namespace drover::agent
 

@@ -110,6 +110,7 @@ StatusOr<v1::Project> ProjectInspector::InspectProject(const v1::InspectProject&
   // They rest on the files alone, and say most where Compose refuses those.
   parts_.edits->AddEdits(query, scan, view, &project);
   if (!view.error.ok()) return project;
+  AddComposeCommands(parts_.compose, view, &project);
   for (const std::string& denial : DenialsOf(*parts_.policy->Current(), query)) {
     project.add_denials(denial);
   }
@@ -176,9 +177,8 @@ void ProjectInspector::AddServiceFacts(const v1::InspectProject& query, const Ho
     facts = ReadNodeFacts(parts_.engine, parts_.proc,
                           {service->name(), config->second->services.at(service->name()),
                            *way->files, container.ok() ? std::optional(*container) : std::nullopt});
-    const auto up = parts_.compose->UpCommand(way->place).value_or(std::vector<std::string>());
-    const auto verb = std::find(up.rbegin(), up.rend(), "up");
-    if (verb != up.rend()) facts.mutable_compose()->Add(up.begin(), verb.base() - 1);
+    for (const std::string& word : ComposeCommandOf(parts_.compose, way->place))
+      facts.add_compose(word);
   }
   if (!resolved) return;
   if (container.ok()) container->mounts = parts_.mounts->Of(*container).mounts;

@@ -22,15 +22,7 @@ Status EditPreview::DescribeEdit(const HostScan& scan, const ProjectView& view,
   const std::string build_file = BuildFileOf(files, service);
   if (!build_file.empty() &&
       parts_.engine->InspectImage(edit->image()).status().code() == StatusCode::kNotFound) {
-    const auto running =
-        found == nullptr ? NotFound("no container") : parts_.engine->InspectContainer(found->id);
-    // The containerd image store deletes an image when a build moves its last tag.
-    return FailedPrecondition(BuiltHere(service, build_file) +
-                              (!running.ok()
-                                   ? ""
-                                   : ". Before the build, keep the running image: docker tag " +
-                                         LocalImageId(parts_.engine, *running) + " " +
-                                         way->place.name + ":previous-" + service));
+    return FailedPrecondition(BuiltHere(service, build_file));
   }
   const std::string now = ResolveImage(files, service).value_or("");
   if (found != nullptr && !SameImage(now, edit->image())) {

@@ -52,6 +52,11 @@ uint64_t AvailableMemory();
 v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectPlace& place,
                             const ProjectView& view, NodeRuns* runs, bool fresh);
 
+// Compose with the options for this project; empty if the host has no Compose.
+std::vector<std::string> ComposeCommandOf(Compose* compose, const ProjectPlace& place);
+// Sets Service.compose.
+void AddComposeCommands(Compose* compose, const ProjectView& view, v1::Project* project);
+
 }  // namespace drover::agent
 
 #endif  // DROVER_AGENT_COMPOSE_INSPECTION_HOST_REPORTER_H_

@@ -5,6 +5,7 @@
 #include "agent/docker/image_reference.h"
 #include "agent/registry/registry_proxy.h"
 #include "agent/registry/tag_search.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -13,7 +14,9 @@ namespace {
 constexpr Millis kTagsTimeout{40'000};
 constexpr Millis kEngineProbeTimeout{8'000};
 
-StatusOr<FoundTags> TagsInRegistry(const ImageReference& image, Engine& engine) {
+template <typename Result>
+StatusOr<Result> AskRegistries(const ImageReference& image, Engine& engine,
+                               StatusOr<Result> (*ask)(const TagSearch&)) {
   DROVER_ASSIGN_OR_RETURN(const auto endpoints, engine.FindRegistry(image.registry));
   const SteadyTime deadline = std::chrono::steady_clock::now() + kTagsTimeout;
   PosixCommandRunner runner;
@@ -36,7 +39,15 @@ StatusOr<FoundTags> TagsInRegistry(const ImageReference& image, Engine& engine) 
     };
     search.sources.push_back({endpoint, image.path, deadline, login, send});
   }
-  return SearchTags(search);
+  return ask(search);
+}
+
+StatusOr<Time> FindBuildTime(const TagSearch& search) {
+  StatusOr<Time> built_at = Unavailable("the Engine names no registry");
+  for (const TagQuery& source : search.sources) {
+    if (!built_at.ok()) built_at = ReadBuildTime(source, search.tag);
+  }
+  return built_at;
 }
 
 }  // namespace
@@ -44,9 +55,15 @@ StatusOr<FoundTags> TagsInRegistry(const ImageReference& image, Engine& engine) 
 StatusOr<v1::ImageTags> ListTags(const v1::ListTags& query, Engine& engine, const Policy& policy) {
   DROVER_ASSIGN_OR_RETURN(const ImageReference image, ParseImageReference(query.image()));
   DROVER_RETURN_IF_ERROR(policy.AllowsImage(query.image()));
-  const StatusOr<FoundTags> found = query.host_only() ? NotFound("the image is built on the host")
-                                                      : TagsInRegistry(image, engine);
   v1::ImageTags result;
+  if (query.age_only()) {
+    DROVER_ASSIGN_OR_RETURN(const Time built_at, AskRegistries(image, engine, &FindBuildTime));
+    *result.mutable_age() =
+        ToDuration(std::chrono::duration_cast<Millis>(SystemClock().Now() - built_at));
+    return result;
+  }
+  const StatusOr<FoundTags> found = query.host_only() ? NotFound("the image is built on the host")
+                                                      : AskRegistries(image, engine, &SearchTags);
   if (found.ok()) {
     for (const std::string& tag : found->tags) result.add_tags(ValidUtf8(tag));
     result.set_incomplete(ValidUtf8(found->incomplete));

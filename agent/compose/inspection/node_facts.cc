@@ -9,6 +9,7 @@
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/node_runs.h"
+#include "agent/compose/inspection/taken_ports.h"
 #include "agent/compose/inspection/unused_volumes.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/project/service_settings.h"
@@ -121,6 +122,11 @@ v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeS
   facts.set_heap_bytes(HeapIn(settings["OPENSEARCH_JAVA_OPTS"].value));
   const ImageDetail image = engine->InspectImage(node.config.image).value_or(ImageDetail());
   facts.set_user(ValidUtf8(node.config.user.empty() ? image.user : node.config.user));
+  // Any other container may have the ports itself.
+  if (!node.container || node.container->state == "exited" || node.container->state == "created") {
+    const std::map<uint32_t, std::string> taken = FindTakenPorts(engine, node.config.ports);
+    facts.mutable_taken_ports()->insert(taken.begin(), taken.end());
+  }
   if (!node.container) return facts;
   facts.set_memory_limit_bytes(static_cast<uint64_t>(node.container->memory_bytes));
   ContainerDetail container = *node.container;

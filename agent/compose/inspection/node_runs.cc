@@ -313,6 +313,7 @@ bool NodeRuns::Poll() {
       entries_.erase(id);
     }
   }
+  if (dashboards_.Poll()) changed_ = true;
   return changed_.exchange(false);
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "agent/compose/inspection/dashboards_runs.h"
 #include "agent/docker/engine.h"
 #include "common/health/node_run.h"
 
@@ -38,13 +39,15 @@ class NodeRuns {
     std::string proc;
   };
 
-  explicit NodeRuns(Parts parts) : parts_(std::move(parts)) {}
+  explicit NodeRuns(Parts parts)
+      : parts_(std::move(parts)), dashboards_(parts_.engine, parts_.clock, parts_.proc) {}
 
   // With `fresh`, a node that is still starting is read again even if that is not due.
   health::NodeRun Read(const ContainerDetail& container, bool fresh);
   // Reads the starting nodes that are due, and returns whether a run has changed since the last
   // call. Call it every second.
   bool Poll();
+  DashboardsRuns& dashboards() { return dashboards_; }
 
  private:
   struct Entry {
@@ -73,6 +76,7 @@ class NodeRuns {
   Status ReadExit(const ContainerDetail& container, SteadyTime deadline, Entry* entry) const;
 
   const Parts parts_;
+  DashboardsRuns dashboards_;
   std::atomic<bool> changed_ = false;
   std::atomic<SteadyTime> logs_paused_until_ = SteadyTime();
   std::mutex mutex_;

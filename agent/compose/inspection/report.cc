@@ -6,12 +6,15 @@
 #include <map>
 #include <set>
 
+#include "agent/compose/containers/dashboards_log.h"
+#include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/host_reporter.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/image_store.h"
 #include "common/base/capabilities.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "common/rpc/limits.h"
 #include "common/rpc/proto_time.h"
 
@@ -42,6 +45,11 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   to->set_image_id(detail.image_id);
   to->set_state(detail.state);
   to->set_health(detail.health);
+  if (detail.health == "unhealthy") {
+    std::string output = detail.health_output;
+    std::ranges::replace(output, '\n', ' ');
+    to->set_health_output(ValidUtf8(Joined(ShowableMessages(detail, {output}, 2), " ")));
+  }
   to->set_exit_code(detail.exit_code);
   to->set_restart_count(detail.restart_count);
   to->set_oom_killed(detail.oom_killed);
@@ -91,13 +99,14 @@ v1::Project HostReporter::ReportProject(const HostScan& scan, const ProjectPlace
     return DescribeProject(parts_.engine, scan, place, ProjectView(), parts_.runs, /*fresh=*/false);
   RunOptions options;
   options.deadline = std::chrono::steady_clock::now() + kConfigTimeout;
-  return DescribeProject(
-      parts_.engine, scan, place,
-      parts_.catalog->View(scan, place,
-                           [&](const ProjectPlace& way, const ProjectFiles& files) {
-                             return parts_.catalog->Resolve(way, files, options);
-                           }),
-      parts_.runs, /*fresh=*/false);
+  const ProjectView view =
+      parts_.catalog->View(scan, place, [&](const ProjectPlace& way, const ProjectFiles& files) {
+        return parts_.catalog->Resolve(way, files, options);
+      });
+  v1::Project project =
+      DescribeProject(parts_.engine, scan, place, view, parts_.runs, /*fresh=*/false);
+  AddComposeCommands(parts_.compose, view, &project);
+  return project;
 }
 
 v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectPlace& place,
@@ -128,6 +137,7 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
         service->set_image_id(engine->InspectImage(resolved.image).value_or(ImageDetail()).id);
       }
       service->set_hostname(resolved.hostname);
+      service->mutable_depends_on()->insert(resolved.depends_on.begin(), resolved.depends_on.end());
       if (resolved.stop_grace_period) {
         *service->mutable_stop_grace_period() = ToDuration(*resolved.stop_grace_period);
       }
@@ -152,10 +162,32 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
     }
     if (service->image_id() != detail->image_id)
       service->mutable_container()->set_image_id(LocalImageId(engine, *detail));
-    if (LooksLikeNode(*detail))
+    if (LooksLikeNode(*detail)) {
       FillRun(runs->Read(*detail, fresh), service->mutable_container()->mutable_run());
+    } else if (LooksLikeDashboards(*detail)) {
+      FillDashboardsRun(runs->dashboards().Read(*detail),
+                        service->mutable_container()->mutable_dashboards());
+    }
   }
   return project;
+}
+
+std::vector<std::string> ComposeCommandOf(Compose* compose, const ProjectPlace& place) {
+  std::vector<std::string> words = compose->UpCommand(place).value_or(std::vector<std::string>());
+  const auto verb = std::find(words.rbegin(), words.rend(), "up");
+  words.erase(verb == words.rend() ? words.begin() : verb.base() - 1, words.end());
+  return words;
+}
+
+void AddComposeCommands(Compose* compose, const ProjectView& view, v1::Project* project) {
+  for (v1::Service& service : *project->mutable_services()) {
+    const v1::Container& container = service.container();
+    const bool is_current = container.state() == "running" && container.image() == service.image();
+    const ReadWay* way = WayOf(view.ways, service.name());
+    if (way == nullptr || (is_current && !service.built())) continue;
+    for (const std::string& word : ComposeCommandOf(compose, way->place))
+      service.add_compose(ValidUtf8(word));
+  }
 }
 
 void HostReporter::AddDisks(const HostScan& scan, v1::HostReport* report) {

@@ -59,6 +59,7 @@ void AddUnusedVolumes(Engine* engine, v1::NodeFacts* facts) {
     v1::UnusedVolume& volume = *facts->add_unused_volumes();
     volume.set_name(ValidUtf8(place.first));
     volume.set_version(metadata.node ? metadata.node->version : 0);
+    if (metadata.node) volume.set_node_id(ValidUtf8(metadata.node->name));
     volume.mutable_written_at()->set_seconds(written_at);
     for (const auto& [index, created] : metadata.indexes) {
       if (volume.indexes_size() < kMostIndexNames) volume.add_indexes(ValidUtf8(index));

@@ -1,11 +1,14 @@
 #include "agent/compose/operations/await_answer.h"
 
 #include <algorithm>
+#include <optional>
 #include <thread>
 
+#include "agent/compose/containers/dashboards_log.h"
 #include "agent/compose/containers/dashboards_probe.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/docker/listening_ports.h"
+#include "common/health/node_verdict.h"
 #include "common/rpc/proto_time.h"
 
 namespace drover::agent {
@@ -44,6 +47,7 @@ StatusOr<v1::OperationEnd> AwaitAnswer(const Job& job, Engine* engine, ProjectCa
   v1::OperationEnd end = Succeeded();
   v1::AwaitAnswerResult& result = *end.mutable_await_answer();
   bool was_seen = false;
+  std::optional<SteadyTime> stuck_since;
   for (int failures = 0, unseen = 0; std::chrono::steady_clock::now() < until;
        std::this_thread::sleep_for(kAnswerPoll)) {
     if (job.stop.canceled) return Aborted("The wait was canceled");
@@ -61,7 +65,13 @@ StatusOr<v1::OperationEnd> AwaitAnswer(const Job& job, Engine* engine, ProjectCa
     if (answer.ok()) {
       result.set_path(answer->path);
       result.set_status_code(static_cast<uint32_t>(answer->status_code));
-      if (answer->status_code < 500) break;
+      const health::DashboardsRun run = DescribeDashboards(engine, container, *answer);
+      FillDashboardsRun(run, result.mutable_dashboards());
+      // Waiting longer would not help with these.
+      const bool is_stuck = run.red || !run.awaited_index.empty();
+      stuck_since = is_stuck ? std::optional(stuck_since.value_or(asked_at)) : std::nullopt;
+      if (run.IsReady() || asked_at - stuck_since.value_or(asked_at) > health::kDashboardsGrace)
+        break;
     } else if (result.status_code() == 0 && !HasTimedOut(asked_at) &&
                ++failures >= kMostFailedRequests) {
       return FailedPrecondition("it listens on port " + std::to_string(port) +

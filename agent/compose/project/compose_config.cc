@@ -2,6 +2,7 @@
 
 #include <yaml-cpp/yaml.h>
 
+#include <re2/re2.h>
 #include <cctype>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
@@ -123,6 +124,18 @@ void AddConfigs(const json& list, const json& sources, const std::string& folder
   }
 }
 
+// v1 prints "[ADDRESS:]HOST_PORT:PORT/tcp". A range of host ports leaves the Engine a choice.
+void AddPublishedPort(const json& value, ResolvedService* result) {
+  ContainerPort port{Plain(Field(value, "host_ip"))};
+  const bool is_fixed =
+      value.is_object()
+          ? Plain(Field(value, "protocol")) != "udp" &&
+                RE2::FullMatch(Plain(Field(value, "published")), R"((\d+))", &port.host_port)
+          : RE2::FullMatch(Plain(value), R"((?:(.*):)?(\d+):\d+(?:/tcp)?)", &port.host_ip,
+                           &port.host_port);
+  if (is_fixed && port.host_port > 0) result->ports.push_back(port);
+}
+
 // `names`: the key of a volume in the file → its name at the Engine.
 ResolvedService ReadService(const json& object, const std::map<std::string, std::string>& names) {
   ResolvedService result;
@@ -141,6 +154,10 @@ ResolvedService ReadService(const json& object, const std::map<std::string, std:
     if (named != names.end()) mount.name = named->second;
     result.mounts.push_back(std::move(mount));
   }
+  for (const json& port : Field(object, "ports")) AddPublishedPort(port, &result);
+  const json dependencies = Map(Field(object, "depends_on"));
+  for (const auto& [name, dependency] : dependencies.items())
+    result.depends_on[name] = Plain(Field(dependency, "condition"));
   result.takes_volumes_from_others = !Field(object, "volumes_from").empty();
   return result;
 }

@@ -37,6 +37,8 @@ struct ResolvedService {
   std::string user = {};
   std::vector<InlineSource> inline_files = {};
   std::map<std::string, std::string> config_files = {};  // those of `configs` → their host files
+  std::map<std::string, std::string> depends_on = {};    // service → condition
+  std::vector<ContainerPort> ports = {};                 // those with a single TCP port on the host
 };
 
 struct ResolvedConfig {

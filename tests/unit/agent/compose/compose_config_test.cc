@@ -90,5 +90,19 @@ TEST(ComposeConfig, ReadsDurations) {
   }
 }
 
+TEST(ComposeConfigTest, ReadsFixedHostPortsAndDependencies) {
+  for (const char* text :
+       {R"({"services":{"os":{"depends_on":{"log":{"condition":"service_started"}},"ports":[
+           {"published":"9200","host_ip":"127.0.0.1"},{"published":"9300-9310"},{"published":"53","protocol":"udp"},{}]}}})",
+        "services: {os: {depends_on: {log: {condition: service_started}}, ports: "
+        "['127.0.0.1:9200:9200/tcp', '9300-9310:9300/tcp', '53:53/udp', '9600/tcp']}}"}) {
+    const ResolvedService service = ParseComposeConfig(text, "shop").value().services.at("os");
+    ASSERT_EQ(service.ports.size(), 1U) << text;
+    EXPECT_EQ(service.ports[0].host_ip, "127.0.0.1");
+    EXPECT_EQ(service.ports[0].host_port, 9200U);
+    EXPECT_EQ(service.depends_on.at("log"), "service_started");
+  }
+}
+
 }  // namespace
 }  // namespace drover::agent

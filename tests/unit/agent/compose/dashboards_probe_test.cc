@@ -4,7 +4,9 @@
 
 #include <csignal>
 
+#include "agent/compose/containers/dashboards_log.h"
 #include "common/crypto/crypto.h"
+#include "common/health/node_verdict.h"
 #include "tests/unit/agent/compose/temp_folder.h"
 #include "tests/unit/opensearch/http_server.h"
 
@@ -66,6 +68,42 @@ TEST(DashboardsProbeTest, UsesTlsIfPlainHttpFails) {
   tls.certificate =
       *crypto::SignRequest(*crypto::MakeSigningRequest(tls.key, "dashboards"), fields, ca_key, ca);
   EXPECT_EQ(Probe(HttpServer(&NotReadyBelowDash, &tls), {"/dash"}), "/dash/api/status 503");
+}
+
+TEST(DashboardsLogTest, TellsAMigrationFromTheWaitForAnotherOne) {
+  std::vector<std::string> log = {
+      R"({"tags":["warning","config"],"message":"A setting is deprecated"})",
+      R"(  log   [10:00:01.123] [info][savedobjects-service] Creating index .kibana_2.)"};
+  health::DashboardsRun migrating, stuck;
+  ParseDashboardsLog(log, &migrating);
+  EXPECT_EQ(migrating, health::DashboardsRun{.migrating = true});
+  log.emplace_back(
+      R"({"tags":["warning"],"message":"Another instance appears to be migrating the index. Try deleting index .kibana_2 first"})");
+  log.emplace_back(" FATAL  Error: Unknown configuration key(s)");
+  ParseDashboardsLog(log, &stuck);
+  EXPECT_EQ(stuck, (health::DashboardsRun{.message = "Error: Unknown configuration key(s)",
+                                          .awaited_index = ".kibana_2"}));
+}
+
+TEST(DashboardsVerdictTest, OnlyAnErrorOrALongWaitIsAFault) {
+  using std::chrono::minutes;
+  const auto judge = [](const std::string& state, const health::DashboardsRun& run, int waited) {
+    const health::NodeHealth verdict =
+        health::JudgeDashboards({{.state = state}, run, minutes(waited), minutes(10)});
+    return verdict.HasFault() ? verdict.Text() : "";
+  };
+  EXPECT_EQ(judge("running", {401}, 60), "");
+  EXPECT_EQ(judge("running", {}, 60), "");
+  EXPECT_EQ(judge("running", {503}, 9), "");
+  EXPECT_EQ(judge("running", {200, true, "no nodes"}, 0), "");
+  EXPECT_EQ(judge("exited", {.last_exit_code = 0}, 60), "");
+  EXPECT_EQ(judge("exited", {.last_exit_code = 137}, 60), "");
+  EXPECT_EQ(judge("running", {503}, 11), "did not become ready");
+  EXPECT_EQ(judge("running", {200, true, "no nodes"}, 1), "is red: no nodes");
+  EXPECT_EQ(judge("exited", {.message = "bad key", .last_exit_code = 64}, 0),
+            "has exited with code 64: bad key");
+  EXPECT_THAT(judge("running", {.status_code = 503, .awaited_index = ".kibana_2"}, 1),
+              ::testing::HasSubstr("DELETE /.kibana_2"));
 }
 
 }  // namespace

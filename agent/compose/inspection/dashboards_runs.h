@@ -1,0 +1,48 @@
+// Asks each Dashboards container for its status now and then.
+#ifndef DROVER_AGENT_COMPOSE_INSPECTION_DASHBOARDS_RUNS_H_
+#define DROVER_AGENT_COMPOSE_INSPECTION_DASHBOARDS_RUNS_H_
+
+#include <map>
+#include <mutex>
+#include <string>
+#include <utility>
+#include "agent/docker/engine.h"
+#include "common/base/time.h"
+#include "common/health/node_run.h"
+
+namespace drover::agent {
+
+bool LooksLikeDashboards(const ContainerDetail& container);
+
+// Thread safe.
+class DashboardsRuns {
+ public:
+  DashboardsRuns(Engine* engine, Clock* clock, std::string proc)
+      : engine_(engine), clock_(clock), proc_(std::move(proc)) {}
+
+  // Asks only a container that is new, or that has started or stopped since the last request.
+  health::DashboardsRun Read(const ContainerDetail& container);
+  // Asks those that are due, and returns whether an answer has changed. Call it every second.
+  bool Poll();
+
+ private:
+  struct Entry {
+    Time started_at{};
+    std::string state = {};
+    health::DashboardsRun run = {};
+    Time due{};
+  };
+
+  [[nodiscard]] health::DashboardsRun Ask(const ContainerDetail& container) const;
+  health::DashboardsRun Refresh(const ContainerDetail& container);
+
+  Engine* const engine_;
+  Clock* const clock_;
+  const std::string proc_;
+  std::mutex mutex_;
+  std::map<std::string, Entry> entries_;  // by container ID
+};
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_INSPECTION_DASHBOARDS_RUNS_H_

@@ -1,0 +1,19 @@
+// Which host ports of a service that does not run are in use.
+#ifndef DROVER_AGENT_COMPOSE_INSPECTION_TAKEN_PORTS_H_
+#define DROVER_AGENT_COMPOSE_INSPECTION_TAKEN_PORTS_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+#include "agent/docker/engine.h"
+
+namespace drover::agent {
+
+// Port → the name of the container that publishes it, or empty if another program listens there.
+std::map<uint32_t, std::string> FindTakenPorts(Engine* engine,
+                                               const std::vector<ContainerPort>& wanted);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_INSPECTION_TAKEN_PORTS_H_
