@@ -272,13 +272,18 @@ std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
     return options.gate ? api.ObserveForGate() : api.Observe();
   };
   StatusOr<rollout::ClusterObservation> cluster = look();
-  if (!cluster.ok()) {
+  if (cluster.ok()) {
+    world->cluster = std::move(*cluster);
+  } else {
     world->cluster_error = Message(cluster.status());
     world->cluster_fault = rollout::FaultOf(cluster.status());
-    return nullptr;
   }
-  world->cluster = std::move(*cluster);
-  return *client;
+  // Not in the many observations of a rollout, which often lack a node.
+  const bool may_reject = world->cluster_fault == rollout::AccessFault::kOverloaded ||
+                          (cluster.ok() && (options.request.repair || options.preflight));
+  if (may_reject)
+    world->cluster.rejections = api.Rejections().value_or(std::map<std::string, std::string>());
+  return cluster.ok() ? *client : nullptr;
 }
 
 void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveOptions& options,
@@ -366,6 +371,7 @@ rollout::World WorldObserver::ObserveNodes(const rollout::ClusterSpec& spec) {
   auto nodes = api.ok() ? (*api)->Nodes() : StatusOr<std::vector<rollout::NodeView>>(api.status());
   if (nodes.ok()) {
     world.cluster.nodes = std::move(*nodes);
+    world.cluster.rejections = (*api)->Rejections().value_or(std::map<std::string, std::string>());
   } else {
     world.cluster_error = Message(nodes.status());
     world.cluster_fault = rollout::FaultOf(nodes.status());

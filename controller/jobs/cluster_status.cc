@@ -53,6 +53,7 @@ rollout::World ReportedWorld(const Parts& parts, const rollout::ClusterSpec& spe
 bool NeedsInspection(const rollout::ClusterSpec& spec, const rollout::World& world, Depth depth) {
   const std::vector<rollout::Match> matches = rollout::MatchMembers(spec, world);
   if (!spec.service && !rollout::UnlistedNodes(matches, world.cluster).empty()) return true;
+  if (!world.cluster.rejections.empty()) return true;
   if (depth == Depth::kMembers)
     return std::ranges::count(matches, nullptr, &rollout::Match::node) > 0;
   return !spec.service && world.cluster.nodes.size() < matches.size() &&
@@ -118,6 +119,9 @@ Look DescribeStatus(const rollout::ClusterSpec& spec, const rollout::World& worl
   look.set_health(world.cluster.health.status);
   if (write_blocks) look.set_write_blocks(*write_blocks);
   for (const rollout::NodeView& node : world.cluster.nodes) look.add_nodes(node.name);
+  for (const auto& [name, reason] : world.cluster.rejections) {
+    if (world.cluster.NodeNamed(name) == nullptr) look.add_nodes(name);
+  }
   const std::vector<rollout::Match> matches = rollout::MatchMembers(spec, world);
   for (const rollout::Match& match : matches) AddMember(match, world, depth, &look);
   if (spec.service) return look;
@@ -127,6 +131,8 @@ Look DescribeStatus(const rollout::ClusterSpec& spec, const rollout::World& worl
   const rollout::ClusterHealth health =
       rollout::JudgeCluster(spec, world, !look.write_blocks().empty());
   ClusterVerdictToProto(health, look.mutable_verdict());
+  if (world.cluster.explanation.primary)
+    look.mutable_verdict()->set_red_reason(world.cluster.explanation.text);
   for (size_t i = 0; i < matches.size(); ++i) {
     HealthToProto(health.nodes[i], rollout::JudgedContainer(matches[i], world),
                   look.mutable_members(static_cast<int>(i))->mutable_health());
@@ -145,7 +151,11 @@ Status ReadAnswers(opensearch::ClusterApi& api, const rollout::ClusterSpec& spec
   answers->has_nodes = true;
   progress(*answers);
   if (const auto blocks = api.WriteBlocks(); blocks.ok()) answers->write_blocks = *blocks;
-  const bool lacks_copies = cluster.health.status != "green" && spec.members.size() > 1;
+  cluster.rejections = api.Rejections().value_or(std::map<std::string, std::string>());
+  const bool is_red = cluster.health.status == "red" && !spec.service;
+  if (is_red)
+    cluster.explanation = api.ExplainAllocation().value_or(rollout::AllocationExplanation());
+  const bool lacks_copies = is_red || (cluster.health.status != "green" && spec.members.size() > 1);
   const bool lacks_nodes = cluster.nodes.size() < spec.members.size();
   if (!spec.service && (lacks_copies || lacks_nodes || depth == Depth::kMembers)) {
     if (auto state = api.ObserveState(lacks_copies); state.ok()) {
@@ -166,6 +176,7 @@ void HealthToProto(const health::NodeHealth& health,
   out->set_cause(health::Name(health.cause));
   out->set_text(health.Text());
   out->set_root_cause(health.root_cause);
+  if (!container && health.state == health::State::kStopped) out->set_lacks_container(true);
   if (!health.HasFault() || !container) return;
   out->set_restarts(static_cast<uint32_t>(container->restart_count));
   ToProto(container->started_at, out->mutable_started_at());
@@ -179,6 +190,7 @@ Look ReadClusterStatus(const Parts& parts, const rollout::ClusterSpec& spec, Dep
       api.ok() ? ReadAnswers(**api, spec, depth, progress, &answers) : api.status();
   if (!status.ok()) answers = {};
   rollout::World world = ReportedWorld(parts, spec, answers);
+  world.cluster_fault = rollout::FaultOf(status);
   if (NeedsInspection(spec, world, depth))
     InspectMembers(parts, spec, depth == Depth::kMembers ? kInspectTimeout : kInspectTimeoutOfLists,
                    &world);

@@ -88,6 +88,11 @@ class ClusterApi {
 
   // The blocks that a full disk causes, in words; empty if there is none.
   virtual StatusOr<std::string> WriteBlocks() { return std::string(); }
+  // For ClusterObservation::rejections. OpenSearch answers this even while it rejects other
+  // requests.
+  virtual StatusOr<std::map<std::string, std::string>> Rejections() {
+    return std::map<std::string, std::string>();
+  }
 
   // Waits in the cluster itself (wait_for_nodes, wait_for_status, wait_for_events=languid) until
   // `condition` holds or `timeout` is over; timed_out tells which. `avoid_nodes` are names of nodes

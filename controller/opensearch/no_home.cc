@@ -12,7 +12,9 @@
 #include <vector>
 
 #include "common/base/log.h"
+#include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/snapshots/restore_calls.h"
 #include "controller/rollout/planning/shard_copies.h"
 
 namespace drover::opensearch {
@@ -271,6 +273,16 @@ void AddNoHome(RestClient& client, ClusterObservation& cluster) {
     copy.no_home = known->second.no_home;
     copy.home_after_upgrade = known->second.home_after_upgrade;
   }
+}
+
+StatusOr<rollout::AllocationExplanation> ExplainFirstUnassigned(RestClient& client) {
+  const RestRequest request{.path = "/_cluster/allocation/explain?include_yes_decisions=false"};
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
+  // "unable to find any unassigned shards to explain"
+  if (answer.status == 400) return rollout::AllocationExplanation();
+  DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(request, answer));
+  return rollout::AllocationExplanation{ExplainShard(json), Text(At(json, {"index"})),
+                                        Truth(At(json, {"primary"}))};
 }
 
 }  // namespace drover::opensearch

@@ -24,6 +24,9 @@ void AddNoHome(RestClient& client, rollout::ClusterObservation& cluster);
 void ReadExplanation(const nlohmann::json& answer, const rollout::ClusterObservation& cluster,
                      rollout::ShardView& copy);
 
+// See ClusterApi::ExplainAllocation.
+StatusOr<rollout::AllocationExplanation> ExplainFirstUnassigned(RestClient& client);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_NO_HOME_H_

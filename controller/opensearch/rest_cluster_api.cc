@@ -11,12 +11,14 @@
 #include "controller/opensearch/contents.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/inspect.h"
+#include "controller/opensearch/no_home.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_cluster.h"
 #include "controller/opensearch/parse/parse_indices.h"
 #include "controller/opensearch/parse/parse_snapshots.h"
 #include "controller/opensearch/permissions.h"
+#include "controller/opensearch/rejections.h"
 #include "controller/opensearch/retry_shards.h"
 #include "controller/opensearch/security_check.h"
 #include "controller/opensearch/settings_calls.h"
@@ -92,6 +94,9 @@ class RestClusterApi final : public ClusterApi {
     return ObserveClusterState(client_, shards);
   }
   StatusOr<std::string> WriteBlocks() override { return ObserveWriteBlocks(client_); }
+  StatusOr<std::map<std::string, std::string>> Rejections() override {
+    return ObserveRejections(client_);
+  }
 
   StatusOr<rollout::HealthView> AwaitHealth(const rollout::HealthCondition& condition,
                                             Millis timeout,
@@ -189,13 +194,7 @@ class RestClusterApi final : public ClusterApi {
   std::optional<bool> IsAdmin() override { return opensearch::IsAdmin(client_); }
 
   StatusOr<rollout::AllocationExplanation> ExplainAllocation() override {
-    const RestRequest request{.path = "/_cluster/allocation/explain?include_yes_decisions=false"};
-    DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
-    // "unable to find any unassigned shards to explain"
-    if (answer.status == 400) return rollout::AllocationExplanation();
-    DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(request, answer));
-    return rollout::AllocationExplanation{ExplainShard(json), Text(At(json, {"index"})),
-                                          Truth(At(json, {"primary"}))};
+    return ExplainFirstUnassigned(client_);
   }
 
   StatusOr<rollout::RepositoryView> GetRepository(const std::string& name) override {

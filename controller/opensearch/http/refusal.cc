@@ -76,4 +76,11 @@ std::string RemedyOfRefusal(const std::string& reason, const std::string& user) 
          (user.empty() ? "" : ", and what it allows user " + user + " to do");
 }
 
+rollout::AccessFault FaultOfRefusal(const std::string& reason) {
+  const auto says = [&reason](const char* type) { return reason.find(type) != std::string::npos; };
+  if (says("circuit_breaking_exception")) return rollout::AccessFault::kOverloaded;
+  return says("not_discovered_exception") ? rollout::AccessFault::kNoManager
+                                          : rollout::AccessFault::kOther;
+}
+
 }  // namespace drover::opensearch

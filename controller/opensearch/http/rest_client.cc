@@ -409,7 +409,9 @@ RestClient::Judgement RestClient::JudgeAnswer(const RestRequest& request, size_t
   if (request.repeatable && MeansAskAnother(answer.status)) {
     const std::string reason =
         "answered " + std::to_string(answer.status) + ": " + FailureReason(answer);
-    return {Verdict::kAskNext, Unavailable(url + " " + reason), reason};
+    const Status failure =
+        rollout::WithFault(Unavailable(url + " " + reason), FaultOfRefusal(reason));
+    return {Verdict::kAskNext, failure, reason};
   }
   return {Verdict::kAnswered, std::move(answer)};
 }

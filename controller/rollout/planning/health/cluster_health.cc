@@ -55,7 +55,11 @@ void JudgeSilentCluster(const std::vector<Match>& matches, const World& world, C
     out->state = ClusterState::kStarting;
     out->text = "is starting, and does not answer yet";
   } else {
-    out->text = "does not answer Drover";
+    const AccessFault fault = world.cluster_fault;
+    out->text = fault == AccessFault::kNoManager   ? "has no cluster manager"
+                : fault == AccessFault::kLogin     ? "refuses Drover's login"
+                : fault == AccessFault::kLocalFile ? "could not be asked"
+                                                   : "does not answer Drover";
     if (down > 0)
       out->text += "; " + std::to_string(down) + " of " + std::to_string(all) + " nodes " +
                    (down == 1 ? "is" : "are") + " down";
@@ -91,6 +95,12 @@ ClusterHealth JudgeCluster(const ClusterSpec& spec, const World& world, bool wri
   ClusterHealth out;
   const std::vector<Match> matches = MatchMembers(spec, world);
   for (const Match& match : matches) out.nodes.push_back(HealthOf(match, spec, world));
+  if (std::ranges::count(out.nodes, health::Cause::kRejectsRequests, &health::NodeHealth::cause) ==
+      std::ssize(out.nodes)) {
+    out.state = ClusterState::kImpaired;
+    out.text = "rejects requests";
+    return out;
+  }
   if (!world.cluster_error.empty()) {
     JudgeSilentCluster(matches, world, &out);
     return out;

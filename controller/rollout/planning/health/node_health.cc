@@ -32,6 +32,29 @@ std::optional<bool> IsInCluster(const Match& match, const ClusterSpec& spec, con
   return std::nullopt;
 }
 
+std::string RejectionOf(const Match& match, const ClusterSpec& spec, const World& world) {
+  const auto& rejections = world.cluster.rejections;
+  const auto own = rejections.find(match.node == nullptr ? match.expected_name : match.node->name);
+  if (own != rejections.end()) return own->second;
+  return !rejections.empty() && rejections.size() >= spec.members.size()
+             ? rejections.begin()->second
+             : "";
+}
+
+// Those that have not run since the node has started. One without a container was never asked to.
+std::vector<std::string> WaitingServices(const Match& match) {
+  std::vector<std::string> names;
+  if (match.service == nullptr || !match.service->container) return names;
+  for (const ServiceView& other : match.project->services) {
+    const auto condition = other.depends_on.find(match.service->name);
+    if (condition != other.depends_on.end() && condition->second == "service_healthy" &&
+        other.container && other.container->state != "running" &&
+        other.container->finished_at < match.service->container->started_at)
+      names.push_back(other.name);
+  }
+  return names;
+}
+
 }  // namespace
 
 void AddReports(const ClusterSpec& spec, const HostView& host, ContainerReports* reports) {
@@ -60,7 +83,8 @@ health::ContainerFacts FactsOf(const std::optional<ContainerView>& container, Ti
           .oom_killed = container->oom_killed,
           .health_check_fails = container->health == "unhealthy",
           .age = now - container->started_at,
-          .run = container->run.value_or(health::NodeRun())};
+          .run = container->run.value_or(health::NodeRun()),
+          .health_output = container->health_output};
 }
 
 std::optional<bool> IsPortOpen(const ContainerView& container) {
@@ -78,12 +102,22 @@ bool IsContainerOutdated(const ServiceView& service) {
           (!service.image_id.empty() && service.image_id != service.container->image_id));
 }
 
+bool AwaitsEditedSettings(const ServiceView& service, const health::NodeHealth& health,
+                          const World& world) {
+  const auto is_setting = [](const Difference& one) { return one.kind != DifferenceKind::kImage; };
+  return (health.cause == health::Cause::kRejectsRequests ||
+          world.cluster_fault == AccessFault::kNoManager) &&
+         !health.needs_start && std::ranges::any_of(service.differences, is_setting);
+}
+
 health::NodeHealth HealthOf(const std::optional<ContainerView>& container, Time now) {
   return health::JudgeNode({.container = FactsOf(container, now)});
 }
 
 health::NodeHealth HealthOf(const Match& match, const ClusterSpec& spec, const World& world) {
   health::Facts facts{.in_cluster = IsInCluster(match, spec, world),
+                      .rejection = RejectionOf(match, spec, world),
+                      .waiting_services = WaitingServices(match),
                       .limit = spec.rules.join_timeout};
   const auto* reported = ReportOf(world, *match.spec);
   if (match.service == nullptr && reported == nullptr) return health::JudgeNode(facts);

@@ -22,6 +22,9 @@ health::ContainerFacts FactsOf(const std::optional<ContainerView>& container, Ti
 std::optional<bool> IsPortOpen(const ContainerView& container);
 // Whether Compose would now create another container than the one that runs.
 bool IsContainerOutdated(const ServiceView& service);
+// It runs but does not serve, and its Compose file has changed since its start.
+bool AwaitsEditedSettings(const ServiceView& service, const health::NodeHealth& health,
+                          const World& world);
 
 // The verdict that a container gives without the cluster.
 health::NodeHealth HealthOf(const std::optional<ContainerView>& container, Time now);
