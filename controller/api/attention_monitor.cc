@@ -354,7 +354,8 @@ Status AttentionMonitor::Report(const std::string& notifier,
 }
 
 void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const jobs::Look& seen) {
-  const rollout::World world = driver::ReportedWorld(*parts_.agents, cluster.spec, seen.version());
+  rollout::World world = driver::ReportedWorld(*parts_.agents, cluster.spec, seen.version());
+  world.at = parts_.clock->Now();
   const std::string downgrade = jobs::ReadFileDowngrade(*parts_.agents, cluster.spec, world);
   const std::lock_guard lock(mutex_);
   const auto is_current = [&] {
@@ -371,6 +372,7 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   if (changed && !ReadRollouts(cluster.spec.name, &known).ok()) return;
   known.file_downgrade = downgrade;
   known.sample = attention::NextSample(known, seen, parts_.clock->Now());
+  known.dashboards_faults = rollout::FindDashboardsFaults(cluster.spec, world);
   if (!seen.version().empty())
     known.dashboards = rollout::FindDashboardsMismatches(cluster.spec, world);
 }

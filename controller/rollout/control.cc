@@ -48,8 +48,7 @@ void PrepareResume(Engine& e) {
   }
   for (int i = e.members(); i < e.slots(); ++i) {
     if (e.r().batch < e.plan().batches || e.member(i).step == MemberStep::kDone) continue;
-    e.member(i).failure.reset();
-    e.EnterStep(i, MemberStep::kPending);
+    ResumeCompanion(e, i);
   }
   TakeRetriesFirst(e);
   e.r().rolling.rerouted = false;

@@ -210,6 +210,10 @@ void OnJoinContainer(Engine& e, int i, const ContainerSeen& seen);
 // companions.cc: what follows the last member
 bool OweCompanions(const Engine& e);
 void AdvanceCompanions(Engine& e);
+// With the nodes of a rollback from the snapshot: Dashboards would write to the empty cluster.
+void StopCompanionsEarly(Engine& e);
+bool IsStoppingCompanions(const Engine& e);
+void ResumeCompanion(Engine& e, int i);
 void OnCompanionDone(Engine& e, int i, const Verb& verb, const OperationEnd& end);
 void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen);
 void OnCompanionAnswered(Engine& e, int i, const OperationEnd& end);

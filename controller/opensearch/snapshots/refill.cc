@@ -1,5 +1,6 @@
 #include "controller/opensearch/snapshots/refill.h"
 
+#include <re2/re2.h>
 #include <algorithm>
 #include <functional>
 
@@ -63,6 +64,18 @@ StatusOr<std::vector<std::string>> RestoreIsmPolicies(ClusterApi& api,
   return api.AttachIsmPolicies(wanted);
 }
 
+// A write to a missing alias creates an index, as when somebody opens Dashboards. Only the refusal
+// of the restore tells which aliases a snapshot has.
+std::vector<std::string> IndexesNamedLikeAliases(const Status& restore) {
+  const std::string message = Message(restore);
+  re2::StringPiece rest(message);
+  std::vector<std::string> names;
+  for (std::string name;
+       RE2::FindAndConsume(&rest, R"(([^\s\[,]+) \(alias of [^)]*\) conflicts with index)", &name);)
+    names.push_back(name);
+  return names;
+}
+
 Status RestoreGroup(ClusterApi& api, const rollout::RestoreSnapshot& order) {
   DROVER_ASSIGN_OR_RETURN(const rollout::SnapshotView snapshot,
                           api.GetSnapshot(order.repository, order.snapshot));
@@ -90,8 +103,21 @@ Status RestoreGroup(ClusterApi& api, const rollout::RestoreSnapshot& order) {
   if (InterruptsSecurityStartup(refill, cluster)) DROVER_RETURN_IF_ERROR(RequireSecurityUp(api));
   // Plugins make their indexes again once they miss them, so the restore follows at once.
   DROVER_RETURN_IF_ERROR(DeleteAll(api, refill.replaced));
-  const Status status =
-      UsesIsm(snapshot, cluster) ? api.BeginUnmanagedRestore(plan) : api.BeginRestore(plan, false);
+  const auto begin = [&] {
+    return UsesIsm(snapshot, cluster) ? api.BeginUnmanagedRestore(plan)
+                                      : api.BeginRestore(plan, false);
+  };
+  Status status = begin();
+  if (const std::vector<std::string> names = IndexesNamedLikeAliases(status); !names.empty()) {
+    if (const auto own = std::ranges::find_if(names, rollout::IsUserIndex); own != names.end()) {
+      return FailedPrecondition("index " + *own + " was created in the new cluster, but snapshot " +
+                                snapshot.name +
+                                " has an alias of the same name: stop the clients, delete it from "
+                                "the cluster, then resume");
+    }
+    DROVER_RETURN_IF_ERROR(DeleteAll(api, names));
+    status = begin();
+  }
   if (status.ok() || refill.replaced.empty()) return status;
   return Annotate(status, "Drover deleted " + refill.replaced.front() +
                               (refill.replaced.size() > 1 ? " and others" : "") +

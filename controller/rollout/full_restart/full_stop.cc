@@ -134,7 +134,7 @@ bool MayBegin(const Engine& e, int i) {
     case MemberStep::kSetImage:
       return AllPast(e, e.Batch(), MemberStep::kCopy);
     case MemberStep::kUp:
-      return MayStart(e, i);
+      return MayStart(e, i) && !IsStoppingCompanions(e);
     default:
       return true;
   }

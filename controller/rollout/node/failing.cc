@@ -123,6 +123,9 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
     m.attempts = 0;
     return;
   }
+  if (e.IsCompanion(i) && m.failure->step == MemberStep::kJoined && seen.container &&
+      seen.container->state == "running")
+    m.node.FoundRunning();
   Settle(e, i,
          seen.container ? "its container is " + seen.container->state +
                               " and was left as it is; its volume is kept"

@@ -3,6 +3,7 @@
 // first that starts: so all stop, one starts, and once it serves the others start at once.
 #include <algorithm>
 
+#include "common/health/node_verdict.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/node/failing.h"
@@ -14,8 +15,8 @@ namespace {
 constexpr Millis kCompanionEditLimit{120'000};
 constexpr Millis kCompanionUpLimit{300'000};
 constexpr Millis kCompanionRetry{1'000};
-// An Engine may report a container as running for a moment after its process has ended.
-constexpr Millis kUnaskedCompanionRuns{5'000};
+// Dashboards migrates the tenants' indexes once it is ready, and exits if that fails.
+constexpr Millis kCompanionWatch{10'000};
 constexpr int kDashboardsPort = 5601;
 constexpr char kDashboardsStatus[] = "/api/status";
 
@@ -89,6 +90,16 @@ bool IsNeverPossible(const OperationEnd& end) {
          end.error == OperationErrorCode::kUnsupportedVerb;
 }
 
+// A migration is never interrupted. Otherwise, only a restart applies a fix.
+bool NeedsRestartOnResume(const PlannedMember& planned, const ContainerSeen& seen) {
+  if (!seen.container || seen.container->state != "running" ||
+      seen.container->image != planned.to_image || !seen.container->dashboards)
+    return true;
+  const health::DashboardsRun& run = *seen.container->dashboards;
+  return !run.migrating && (seen.outdated || run.files_edited || Crashes(*seen.container) ||
+                            !run.awaited_index.empty());
+}
+
 // The line stops: what runs comes to its end, then it pauses.
 void OnFailure(Engine& e, const std::vector<int>& open) {
   std::string reason;
@@ -111,6 +122,29 @@ void OnFailure(Engine& e, const std::vector<int>& open) {
 }  // namespace
 
 bool OweCompanions(const Engine& e) { return !Open(e).empty(); }
+
+void StopCompanionsEarly(Engine& e) {
+  if (!e.plan().undo || e.plan().undo->tier != 3) return;
+  const std::vector<int> open = Open(e);
+  for (const int i : open) {
+    if (e.member(i).step == MemberStep::kPending && !e.Busy(i)) e.EnterStep(i, MemberStep::kStop);
+    if (e.member(i).step == MemberStep::kStop) AdvanceCompanion(e, open, i);
+  }
+}
+
+bool IsStoppingCompanions(const Engine& e) {
+  return std::ranges::any_of(
+      Open(e), [&e](int i) { return e.member(i).step == MemberStep::kStop && e.Busy(i); });
+}
+
+void ResumeCompanion(Engine& e, int i) {
+  MemberState& m = e.member(i);
+  // A stop could interrupt its migration, so its container is inspected first.
+  const bool still_runs = m.failure && m.failure->step == MemberStep::kJoined && !m.node.stopped();
+  m.failure.reset();
+  m.start_check.reset();
+  e.EnterStep(i, still_runs ? MemberStep::kJoined : MemberStep::kPending);
+}
 
 void AdvanceCompanions(Engine& e) {
   const std::vector<int> open = Open(e);
@@ -143,6 +177,11 @@ void OnCompanionDone(Engine& e, int i, const Verb& verb, const OperationEnd& end
 void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   if (m.step != MemberStep::kJoined) return;
+  if (!m.node.stopped() && !m.start_check && seen.connected &&
+      NeedsRestartOnResume(e.planned(i), seen))
+    return e.EnterStep(i, MemberStep::kStop);
+  // Its owner may have replaced it during the pause.
+  if (!m.node.stopped() && seen.container) m.container = seen.container->id;
   const bool of_ours = seen.connected && seen.container &&
                        (m.container.empty() || seen.container->id == m.container);
   if (of_ours) {
@@ -150,8 +189,10 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
     const std::string& health = container.health;
     e.NoteProgress(i, container.state + (health.empty() ? "" : ", " + health));
     if (Crashes(container)) {
+      const std::string cause = container.dashboards.value_or(health::DashboardsRun()).message;
       return FailMember(e, i,
-                        "its container exited, exit code " + std::to_string(container.exit_code),
+                        "its container exited, exit code " + std::to_string(container.exit_code) +
+                            (cause.empty() ? "" : ": " + cause),
                         "container " + container.name + " of image " + container.image + " is " +
                             container.state);
     }
@@ -184,17 +225,22 @@ void OnCompanionAnswered(Engine& e, int i, const OperationEnd& end) {
   const int status = end.status_code;
   const std::string answer = "GET " + (end.path.empty() ? kDashboardsStatus : end.path) + ": " +
                              (status == 0 ? "no answer" : "HTTP " + std::to_string(status));
+  // The agent has waited for as long as that can help.
+  health::DashboardsFacts facts{{.state = "running"}, end.dashboards, Millis::max()};
+  facts.run.status_code = status;
+  const health::NodeHealth health = health::JudgeDashboards(facts);
   if (IsNeverPossible(end)) {
     m.start_check = {Verdict::kNotChecked, end.message};
-    e.RetryLater(i, kUnaskedCompanionRuns);
+    e.RetryLater(i, kCompanionWatch);
   } else if (end.state != OperationState::kSucceeded) {
     if (++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
     FailMember(e, i, "could not be asked whether it is ready: " + end.message, answer);
-  } else if (status == 0 || status >= 500) {
-    FailMember(e, i, "did not become ready", answer);
+  } else if (health.HasFault()) {
+    FailMember(e, i, health.Text(), answer);
   } else {
     m.start_check = {status <= 403 && status != 400 ? Verdict::kPass : Verdict::kNotChecked,
                      answer};
+    e.RetryLater(i, kCompanionWatch);
   }
 }
 

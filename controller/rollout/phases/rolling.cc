@@ -14,6 +14,7 @@
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/recovering.h"
+#include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/repair/restored_backup.h"
 #include "controller/rollout/returning/return_to_service.h"
@@ -257,6 +258,7 @@ void AdvanceRolling(Engine& e) {
   if (AnyOfBatchAt(e, batch, MemberStep::kFailed)) return OnBatchFailed(e, batch);
   AdvanceTogether(e, batch);
   if (e.r().phase != Phase::kRolling) return;
+  if (AnyOfBatchAt(e, batch, MemberStep::kStop)) StopCompanionsEarly(e);
   PassCopies(e, batch);
   for (int i : batch) AdvanceMember(e, i);
 }
@@ -269,6 +271,7 @@ void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& see
   if (AllAt(e, batch, MemberStep::kPending)) {
     if (asked.with_images ? RecheckHolds(e, seen.world) : NeedsRecheckAfterAll(e, seen.world))
       return;
+    if (StartDependencies(e, seen.world) == Flow::kWait) return;
     OnGate(e, seen.world, /*first_pass=*/true);
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
     e.r().rolling.flushed = false;

@@ -1,5 +1,6 @@
 // Counts the writes that the restore of a volume backup discards. Declared in rollback.h.
 #include <algorithm>
+#include <cstdlib>
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/snapshots/restore.h"
@@ -45,6 +46,22 @@ OperationCounts WritesByIndex(OperationCounts at_stop, const ClusterObservation&
   return writes;
 }
 
+// Dashboards migrates by copying its saved objects from .kibana_N to .kibana_N+1.
+std::string DescribeMigration(const std::string& name, const OperationCounts& at_stop,
+                              const ClusterObservation& cluster) {
+  const size_t digits = name.rfind('_') + 1;
+  const long number = std::strtol(name.c_str() + digits, nullptr, 10);
+  const std::string previous = name.substr(0, digits) + std::to_string(number - 1);
+  const auto to = std::ranges::find(cluster.indices, name, &IndexView::name);
+  const auto from = std::ranges::find(cluster.indices, previous, &IndexView::name);
+  if (!name.starts_with(".kibana") || from == cluster.indices.end() ||
+      to == cluster.indices.end() || FindIndex(at_stop, *to) != at_stop.end())
+    return "";
+  return " (Dashboards has copied its saved objects there" +
+         (from->docs ? ", " + std::to_string(*from->docs) + " in all" : "") +
+         "; the rollback returns to their originals in " + previous + ")";
+}
+
 }  // namespace
 
 bool CountsAsWritten(const IndexView& index) {
@@ -76,7 +93,8 @@ std::string DescribeSystemWrites(const OperationCounts& at_stop,
   std::vector<std::string> parts;
   for (const auto& [index, writes] : WritesByIndex(at_stop, cluster)) {
     if (IsUserIndex(index)) continue;
-    parts.push_back(std::to_string(writes) + (writes == 1 ? " write in " : " writes in ") + index);
+    parts.push_back(std::to_string(writes) + (writes == 1 ? " write in " : " writes in ") + index +
+                    DescribeMigration(index, at_stop, cluster));
   }
   return parts.empty() ? "" : Join(parts, kMostNamedIndexes) + ", by a client or a plugin";
 }

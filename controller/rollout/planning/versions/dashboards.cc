@@ -3,7 +3,11 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/base/quoting.h"
+#include "controller/model/log_command.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/versions/releases.h"
@@ -11,13 +15,19 @@
 namespace drover::rollout {
 namespace {
 
-// Empty if the service has no container, or its host has not reported it.
-std::string ContainerImageAt(const World& world, const auto& place) {
+struct RunningDashboards {
+  MemberSpec place;
+  const ServiceView* service = nullptr;  // it has a container
+  bool is_companion = false;
+};
+
+// Null if the service has no container, or its host has not reported it.
+const ServiceView* ServiceWithContainer(const World& world, const auto& place) {
   const ProjectView* project = world.Project(place.host, place.project);
   if (const HostView* host = world.Host(place.host); project == nullptr && host != nullptr)
     project = host->Project(place.project);
   const ServiceView* service = project == nullptr ? nullptr : project->Service(place.service);
-  return service == nullptr || !service->container ? "" : service->container->image;
+  return service != nullptr && service->container ? service : nullptr;
 }
 
 // Nothing if the tag may stand for the version of the nodes, or is a vendor's.
@@ -30,11 +40,15 @@ std::optional<Version> OtherVersionInTag(const std::string& image, const Version
   return major && major->major != nodes.major ? major : std::nullopt;
 }
 
-// `service` is a companion or an application.
-void AddMismatch(const ClusterSpec& spec, const World& world, const auto& service,
-                 bool is_companion, std::vector<DashboardsMismatch>* found) {
+std::string UpCommandOf(const ServiceView& service) {
+  return ShellCommand(service.compose) + " up -d --no-deps " + ShellWord(service.name);
+}
+
+void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashboards& dashboards,
+                 std::vector<DashboardsMismatch>* found) {
+  const auto& [service, view, is_companion] = dashboards;
   const Version nodes = *LowestVersion(world.cluster);
-  const std::string image = ContainerImageAt(world, service);
+  const std::string& image = view->container->image;
   const std::optional<Version> runs = OtherVersionInTag(image, nodes);
   if (!runs || !IsDashboards(image)) return;
   DashboardsMismatch& mismatch = found->emplace_back();
@@ -50,6 +64,12 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const auto& servic
   } else {
     mismatch.text += "; first give both the tag " + target + " in the Compose files";
     mismatch.command += " --from-files";
+  }
+  if (const auto named = ParseVersionTag(view->image);
+      named && IsSameMinor(named->version, nodes) && !view->compose.empty()) {
+    mismatch.text.erase(std::min(mismatch.text.find(';'), mismatch.text.size()));
+    mismatch.text += "; its Compose file already names " + ParseImage(view->image).tag;
+    mismatch.command = UpCommandOf(*view);
   }
 }
 
@@ -69,7 +89,58 @@ bool IsUnlistedDashboards(const ClusterSpec& spec, const Application& service,
          std::ranges::none_of(spec.companions, is_same) && std::ranges::none_of(all, is_node);
 }
 
+std::vector<RunningDashboards> DashboardsOf(const ClusterSpec& spec, const World& world) {
+  std::vector<RunningDashboards> found;
+  const auto add = [&](const auto& place, bool is_companion) {
+    const ServiceView* service = ServiceWithContainer(world, place);
+    if (service != nullptr &&
+        (service->container->dashboards || IsDashboards(service->container->image)))
+      found.push_back({{place.host, place.project, place.service, ""}, service, is_companion});
+  };
+  for (const CompanionSpec& companion : spec.companions) add(companion, true);
+  const std::vector<Application> others = ApplicationsOf(spec, world);
+  for (const Application& other : others) {
+    if (IsUnlistedDashboards(spec, other, others)) add(other, false);
+  }
+  return found;
+}
+
 }  // namespace
+
+std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const World& world) {
+  if (spec.service || world.cluster.nodes.empty()) return {};
+  // Dashboards waits for the nodes.
+  Time last_start{};
+  for (const MemberSpec& node : spec.members) {
+    if (const ServiceView* service = ServiceWithContainer(world, node))
+      last_start = std::max(last_start, service->container->started_at);
+  }
+  std::vector<DashboardsFault> faults;
+  for (const RunningDashboards& one : DashboardsOf(spec, world)) {
+    const ContainerView& container = *one.service->container;
+    const health::DashboardsRun run = container.dashboards.value_or(health::DashboardsRun());
+    const health::NodeHealth health = health::JudgeDashboards(
+        {FactsOf(container, world.at), run, world.at - std::max(last_start, container.started_at),
+         spec.rules.join_timeout});
+    std::vector<DashboardsMismatch> mismatch;
+    AddMismatch(spec, world, one, &mismatch);
+    const bool is_explained = health.cause == health::Cause::kNotReady && !mismatch.empty() &&
+                              !mismatch.front().only_patch;
+    if (!health.HasFault() || is_explained) continue;
+    const MemberSpec& place = one.place;
+    DashboardsFault fault{Place(place), place.service + "@" + place.host + " " + health.what,
+                          health.root_cause, "After a fix, run on " + place.host + ":",
+                          one.service->compose.empty()
+                              ? "docker restart " + ShellWord(container.name)
+                              : UpCommandOf(*one.service)};
+    if (run.migrating || fault.cause.empty()) {
+      fault.remedy = "To read its log:";
+      fault.command = LogCommand(place.host, place.project, place.service);
+    }
+    faults.push_back(std::move(fault));
+  }
+  return faults;
+}
 
 std::vector<DashboardsMismatch> FindDashboardsMismatches(const ClusterSpec& spec,
                                                          const World& world) {
@@ -78,12 +149,8 @@ std::vector<DashboardsMismatch> FindDashboardsMismatches(const ClusterSpec& spec
       std::ranges::count(nodes, nodes.front().version, &NodeView::version) != std::ssize(nodes))
     return {};
   std::vector<DashboardsMismatch> found;
-  for (const CompanionSpec& companion : spec.companions)
-    AddMismatch(spec, world, companion, true, &found);
-  const std::vector<Application> others = ApplicationsOf(spec, world);
-  for (const Application& other : others) {
-    if (IsUnlistedDashboards(spec, other, others)) AddMismatch(spec, world, other, false, &found);
-  }
+  for (const RunningDashboards& one : DashboardsOf(spec, world))
+    AddMismatch(spec, world, one, &found);
   return found;
 }
 

@@ -1,4 +1,4 @@
-// Dashboards services that run another version than the nodes.
+// Dashboards services that run another version than the nodes, or do not serve.
 #ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_DASHBOARDS_H_
 #define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_DASHBOARDS_H_
 
@@ -21,6 +21,15 @@ struct DashboardsMismatch {
 // the hosts' last reports. Empty unless all nodes run one version.
 std::vector<DashboardsMismatch> FindDashboardsMismatches(const ClusterSpec& spec,
                                                          const World& world);
+
+struct DashboardsFault {
+  std::string place;  // HOST/PROJECT/SERVICE
+  std::string summary, cause;
+  std::string remedy, command;  // the first leads to the second
+};
+
+// Of the same services, at `world.at`, for a cluster that answers.
+std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const World& world);
 
 // Whether the service's container has a tag of a later version than `version`.
 bool RunsNewerThan(const ServiceView& service, const std::string& version);
