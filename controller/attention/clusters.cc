@@ -4,6 +4,7 @@
 
 #include "common/base/words.h"
 #include "controller/attention/rules.h"
+#include "controller/model/update_command.h"
 #include "controller/model/version.h"
 
 namespace drover::attention {
@@ -83,11 +84,28 @@ std::string NewestVersionIn(const Sample& sample) {
   return newest;
 }
 
+// Whether a missing node has no container, or no enrolled host.
+bool MayBeRetired(const State& state, const Sample& sample) {
+  return std::ranges::any_of(sample.ailing, [&state](const AilingNode& node) {
+    return node.health.lacks_container() ||
+           std::ranges::count(state.hosts, node.member.host(), &Host::name) == 0;
+  });
+}
+
 void AddFault(const State& state, const Cluster& cluster, const Sample& sample, ItemText text,
               Result* result) {
   pb::Severity severity = pb::SEVERITY_CRITICAL;
   text.reason = DescribeNodes(cluster, sample);
-  if (sample.fault == pb::ATTENTION_KIND_CLUSTER_UNREACHABLE) {
+  const bool is_refused = sample.access_fault == pb::ACCESS_FAULT_LOGIN;
+  const bool lacks_file = sample.access_fault == pb::ACCESS_FAULT_LOCAL_FILE;
+  if (is_refused || lacks_file) {
+    text.summary += is_refused ? " refuses Drover's login"
+                               : " cannot be checked, because the controller cannot read a file";
+    text.reason = sample.error;
+    text.command = is_refused && !rollout::IsOnLocalHost(cluster.spec)
+                       ? rollout::UpdateClusterCommand(cluster.spec.name)
+                       : "";
+  } else if (sample.fault == pb::ATTENTION_KIND_CLUSTER_UNREACHABLE) {
     text.summary += " is unreachable";
     if (!sample.verdict) {
       text.reason = sample.error;
@@ -112,8 +130,12 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
       text.next_steps = cluster.rollouts.front().next_steps();
     severity = pb::SEVERITY_WARNING;
   }
-  if (!cluster.spec.service && sample.fault != pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS)
+  if (!cluster.spec.service && sample.fault != pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS &&
+      !is_refused && !lacks_file)
     AdviseOnCluster(state, cluster, &text);
+  if (sample.fault == pb::ATTENTION_KIND_CLUSTER_NODE_MISSING &&
+      !rollout::IsOnLocalHost(cluster.spec) && MayBeRetired(state, sample))
+    text.reason += "\nIf it is gone for good: " + rollout::UpdateClusterCommand(cluster.spec.name);
   // The health of a service comes from the agents.
   const bool agents_pending =
       cluster.spec.service && sample.at - state.started_at < kReconnectGrace;
@@ -133,7 +155,10 @@ void AddUnlisted(const Cluster& cluster, const Sample& sample, Result* result) {
   const ItemText text{"cluster " + name + " members", name + " has an unknown node",
                       "its file does not list " + NearestInWords(sample.unlisted, "") +
                           ", so Drover cannot upgrade, restart or drain the cluster; add the node "
-                          "under members and apply the file",
+                          "under members and apply the file" +
+                          (rollout::IsOnLocalHost(cluster.spec)
+                               ? ""
+                               : ", or run drover host add USER@HOST for its host"),
                       "drover cluster show " + name};
   const bool confirmed = !sample.nodes.empty() && IsUnlistedConfirmed(sample);
   AddItem(pb::ATTENTION_KIND_CLUSTER_NODE_UNLISTED,
@@ -208,6 +233,7 @@ Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
   next.health = seen.health();
   next.version = seen.version();
   next.error = seen.problem();
+  next.access_fault = seen.access_fault();
   next.nodes = {seen.nodes().begin(), seen.nodes().end()};
   if (seen.has_verdict()) next.verdict = seen.verdict();
   next.ailing = AilingNodesOf(cluster, seen, now);

@@ -18,6 +18,10 @@ bool Is(const AilingNode& node, health::State state) {
 }
 bool Is(const AilingNode& node, health::Cause cause) { return node.health.cause() == Name(cause); }
 
+bool IsListedButFails(const AilingNode& node) {
+  return Is(node, health::Cause::kUnreachable) || Is(node, health::Cause::kRejectsRequests);
+}
+
 std::string PlaceOf(const pb::MemberRef& node) {
   return node.host() + "/" + node.project() + "/" + node.service();
 }
@@ -58,7 +62,7 @@ bool HasOwnItem(const Cluster& cluster, const AilingNode& node) {
       (IsRestartingNodes(cluster) ||
        (progress->has_failure() && !cluster.rollouts.front().returned_to_service())))
     return false;
-  return Is(node, health::State::kImpaired) || Is(node, health::Cause::kUnreachable) ||
+  return Is(node, health::State::kImpaired) || IsListedButFails(node) ||
          WasRestartedAfterCrash(node);
 }
 
@@ -75,7 +79,12 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
       rollout::LogCommand(node.member.host(), node.member.project(), node.member.service()),
       pb::ACTION_PURPOSE_READ_LOG};
   if (!node.health.root_cause().empty()) text.reason += "\n" + node.health.root_cause();
-  if (Is(node, health::Cause::kDiskFull)) {
+  if (Is(node, health::Cause::kRejectsRequests)) {
+    text.reason += "\nIts heap is full. Raise -Xms and -Xmx in OPENSEARCH_JAVA_OPTS first.";
+    text.command = "drover restart " + name;
+    text.purpose = pb::ACTION_PURPOSE_UNSPECIFIED;
+  }
+  if (Is(node, health::Cause::kDiskFull) || Is(node, health::Cause::kHealthCheck)) {
     text.command = "drover repair " + name + " --plan";
     text.purpose = pb::ACTION_PURPOSE_DIAGNOSE;
   }
@@ -113,9 +122,7 @@ std::vector<AilingNode> AilingNodesOf(const Cluster& cluster, const pb::Cluster&
 size_t CountMissingNodes(const Cluster& cluster, const Sample& sample) {
   size_t present = sample.nodes.size();
   if (sample.verdict) {
-    const auto unreachable = std::ranges::count_if(sample.ailing, [](const AilingNode& node) {
-      return Is(node, health::Cause::kUnreachable);
-    });
+    const auto unreachable = std::ranges::count_if(sample.ailing, IsListedButFails);
     present = std::min(present, sample.verdict->nodes_up() + static_cast<size_t>(unreachable));
   }
   return cluster.spec.members.size() - std::min(present, cluster.spec.members.size());
@@ -123,6 +130,8 @@ size_t CountMissingNodes(const Cluster& cluster, const Sample& sample) {
 
 std::string DescribeVerdicts(const Cluster& cluster, const Sample& sample) {
   std::string text = VerdictLine(cluster, sample);
+  if (sample.verdict && sample.verdict->has_red_reason())
+    text += "\n" + sample.verdict->red_reason();
   std::set<std::string> causes;  // that an item gives already
   size_t count = 0;
   for (const AilingNode& node : sample.ailing) {

@@ -34,6 +34,7 @@ struct AilingNode {
 struct Sample {
   Time at{};
   std::string health, version, error;
+  pb::AccessFault access_fault = pb::ACCESS_FAULT_UNSPECIFIED;  // of `error`
   std::multiset<std::string> nodes;
   std::optional<pb::ClusterVerdict> verdict;  // a service has none
   std::vector<AilingNode> ailing;
@@ -66,6 +67,7 @@ struct Cluster {
   // At the last health check that saw a version.
   std::string file_downgrade;  // of one of its nodes, in words; empty if there is none
   std::vector<rollout::DashboardsMismatch> dashboards;
+  std::vector<rollout::DashboardsFault> dashboards_faults;
 };
 
 struct Campaign {

@@ -29,8 +29,8 @@ bool NeedsOnlyPlan(const rollout::PlanRequest& goal, const rollout::ClusterSpec&
   };
   const auto target = rollout::ParseVersion(goal.to_version);
   return goal.kind != rollout::Kind::kRollback && !goal.repair &&
-         seen.size() >= spec.members.size() && reports.size() == spec.members.size() &&
-         std::ranges::all_of(reports, works) &&
+         nodes.cluster.rejections.empty() && seen.size() >= spec.members.size() &&
+         reports.size() == spec.members.size() && std::ranges::all_of(reports, works) &&
          std::ranges::count(seen, seen.front().version, &rollout::NodeView::version) ==
              std::ssize(seen) &&
          !(target && target < rollout::LowestVersion(nodes.cluster));
@@ -84,6 +84,10 @@ StatusOr<rollout::Route> LiveCoordinator::FindRoute(const rollout::PlanRequest& 
   const bool is_running = !open.empty() && open.front().phase != rollout::Phase::kPaused;
   if (MayNeedLookup(goal, spec) && !goal.repair && !is_running) {
     DROVER_ASSIGN_OR_RETURN(const auto rejected, FindRejected(store_, spec.name));
+    // The data of nodes that are down also says which releases are newer.
+    if (const auto version = situation.Newest();
+        version && nodes.cluster.nodes.empty() && IsVersionRange(goal.to_version))
+      nodes = ReportedWorld(agents_, spec, version->ToString());
     const StatusOr<ExactTarget> found = MakeTargetExact(agents_, goal, spec, nodes, rejected);
     exact.to_version = ExactVersion(goal, found, situation);
     exact.image = FillVersion(goal.image, exact.to_version);

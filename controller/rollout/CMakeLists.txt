@@ -120,9 +120,9 @@ drover_room(drover_rollout
     full_restart/inspect_nodes.cc
     returning/return_to_service.cc
     repair/advice.cc
-    repair/diagnosis.cc
+    repair/dependencies.cc repair/diagnosis.cc
     repair/repair_plan.cc
-    repair/repair_steps.cc repair/restored_backup.cc
+    repair/repair_steps.cc repair/restored_backup.cc repair/serving_advice.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
     rollback/planned_loss.cc

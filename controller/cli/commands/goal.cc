@@ -105,8 +105,8 @@ class RouteFollower {
       case v1::ROUTE_STEP_PLAN:
         return command_.plan(&route_, is_first_);
       case v1::ROUTE_STEP_REPAIR:
-        return route_.is_preliminary() ? RepairOnRoute(session_, args_, route_)
-                                       : command_.plan(&route_, is_first_);
+        return command_.request.repair() ? command_.plan(&route_, is_first_)
+                                         : RepairOnRoute(session_, args_, route_);
       case v1::ROUTE_STEP_ATTACH:
         return Attach();
       case v1::ROUTE_STEP_RESUME:

@@ -215,7 +215,9 @@ StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::s
   if (const std::string& error = found.discovered.access_error(); !error.empty()) {
     return Unavailable(
         "cannot examine cluster " + found.file.name + ": " + error +
-        "\nIf it is still starting, wait and try again. If it needs other connection "
+        "\nIf it is still starting, wait and try again. Otherwise, to see why: drover repair " +
+        ShellWord(session.local()->path.empty() ? "." : session.local()->path) +
+        "\nIf it needs other connection "
         "settings, edit the output of drover cluster discover, and pass it as --cluster-file");
   }
   if (const auto& absent = found.discovered.absent_nodes(); !absent.empty()) {

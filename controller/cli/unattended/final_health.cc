@@ -48,6 +48,7 @@ bool IsAboutHealth(Session& session, const v1::AttentionItem& item, const v1::Cl
       const auto rollout = FetchRolloutNow(session, item.rollout_id());
       return !rollout || std::ranges::any_of(rollout->problems(), &v1::StackProblem::has_service);
     }
+    case v1::ATTENTION_KIND_CLUSTER_DASHBOARDS_UNHEALTHY:
     case v1::ATTENTION_KIND_CLUSTER_DASHBOARDS_VERSION:
     case v1::ATTENTION_KIND_ROLLOUT_SETTINGS:
     case v1::ATTENTION_KIND_ROLLOUT_UNDO:
@@ -70,6 +71,7 @@ std::string DescribeIllHealth(Session& session, const v1::Cluster& cluster,
   }
   if (HasBadVerdict(cluster)) {
     std::string text = name + " " + cluster.verdict().text();
+    if (cluster.verdict().has_red_reason()) text += "; " + cluster.verdict().red_reason();
     const auto node = std::ranges::find_if(
         cluster.members(), [](const auto& one) { return one.health().verdict() != "serving"; });
     if (node != cluster.members().end())

@@ -303,7 +303,8 @@ std::string WrongWith(const StatusOr<rollout::World>& world, int nodes, Millis s
       const bool is_earlier = health.Serves() && health.cause != health::Cause::kDiskFull &&
                               match.service != nullptr &&
                               rollout::FactsOf(match.service->container, world->at).age > soaked;
-      if (health.HasFault() && !is_earlier) return match.Name() + " " + health.Text();
+      if (health.HasFault() && !is_earlier && health.cause != health::Cause::kHealthCheck)
+        return match.Name() + " " + health.Text();
     }
   }
   if (!world->cluster_error.empty()) return world->cluster_error;

@@ -15,6 +15,7 @@
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/repair/repair_plan.h"
+#include "controller/rollout/repair/serving_advice.h"
 #include "controller/rollout/route/situation.h"
 
 namespace drover::driver {
@@ -71,6 +72,24 @@ std::string LastUpgrade(const rollout::UpgradeHistory& history, const RepairRepo
   return std::ranges::any_of(report.nodes, has_its_version) ? last->id.str() : "";
 }
 
+bool LacksPort(const RepairReport& report) {
+  return std::ranges::any_of(report.nodes, [](const rollout::DiagnosedNode& node) {
+    return node.down && rollout::PortObstacle(node);
+  });
+}
+
+// Whether that explains why the cluster does not answer.
+bool AdviseOnRunningNodes(const rollout::ClusterSpec& spec, const rollout::World& world,
+                          RepairReport* report) {
+  const size_t before = report->advice.size();
+  for (const rollout::DiagnosedNode& node : report->nodes) {
+    if (const auto advice = rollout::AdviceForRunningNode(node, spec, world))
+      report->Advise(*advice);
+  }
+  return report->advice.size() > before &&
+         (!world.cluster_error.empty() || !world.cluster.rejections.empty());
+}
+
 void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& world,
                     bool diagnose_only, RepairReport* report) {
   const auto targets = rollout::RepairTargets(report->nodes, spec, world, std::nullopt);
@@ -81,6 +100,7 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
     const auto of_exit = by_log ? rollout::AdviceForLastRun(node) : std::nullopt;
     if (of_exit) report->Advise(*of_exit);
     if (const auto obstacle = rollout::DataObstacle(node)) report->Advise(*obstacle);
+    if (const auto obstacle = rollout::PortObstacle(node)) report->Advise(*obstacle);
   }
   if (targets.empty() && report->advice.empty()) {
     report->Advise(
@@ -88,7 +108,7 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
          "Compose; Drover can then rebuild another from their replicas.",
          "", true});
   }
-  if (!diagnose_only || targets.empty()) return;
+  if (!diagnose_only || targets.empty() || LacksPort(*report)) return;
   report->Advise(
       {"To try " + targets.front().version.ToString() + ", and start it after a confirmation:",
        "drover repair " + spec.name});
@@ -203,6 +223,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
       need.check = rollout::CheckBeforeMove(report.nodes[need.node], draft, compared);
   };
   if (std::ranges::none_of(report.nodes, &rollout::DiagnosedNode::down)) {
+    if (AdviseOnRunningNodes(draft.spec, world, &report)) return report;
     if (!world.cluster_error.empty()) AdviseOnSilentNodes(&report);
     // The checks would only wait for the same silent cluster.
     if (AdviseOnFullDisks(leftovers_, &report) && !world.cluster_error.empty()) return report;
@@ -212,6 +233,10 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     for (const auto& mismatch : rollout::FindDashboardsMismatches(draft.spec, world)) {
       if (!mismatch.only_patch) report.Advise({mismatch.text + ". To fix it:", mismatch.command});
     }
+    for (const rollout::DashboardsFault& fault : rollout::FindDashboardsFaults(draft.spec, world))
+      report.Advise(
+          {fault.summary + (fault.cause.empty() ? "" : ": " + fault.cause) + ". " + fault.remedy,
+           fault.command});
     DROVER_ASSIGN_OR_RETURN(report.checks, Check(restart));
     report.checks = HealthProblems(std::move(report.checks),
                                    !rollout::FindFileDowngrades(draft.spec, world).empty());
@@ -221,7 +246,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   AdviseFromLogs(draft.spec, world, diagnose_only, &report);
   advise_on_volumes(false);
   AdviseOnFullDisks(leftovers_, &report);
-  if (!diagnose_only)
+  if (!diagnose_only && !LacksPort(report))
     DROVER_RETURN_IF_ERROR(
         SearchRepair(agents_, draft, world, rollout::ParseVersion(request.to_version), &report));
   if (report.plan) {

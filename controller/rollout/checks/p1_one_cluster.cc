@@ -5,6 +5,7 @@
 
 #include "common/base/capabilities.h"
 #include "controller/model/agent_endpoint.h"
+#include "controller/model/update_command.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -63,22 +64,48 @@ std::string EndpointRemedy(const CheckInput& in, AccessFault fault, const std::s
   return closed.empty() ? otherwise : closed;
 }
 
+std::string LargerHeapRemedy(const ClusterSpec& spec) {
+  return "its heap is full: raise -Xms and -Xmx in OPENSEARCH_JAVA_OPTS, then run drover restart " +
+         spec.name;
+}
+
+std::string RemedyOfSilence(const CheckInput& in) {
+  switch (in.world.cluster_fault) {
+    case AccessFault::kOverloaded:
+      return LargerHeapRemedy(in.spec);
+    case AccessFault::kNoManager:
+      return "start the missing cluster manager nodes with their data, and delete no volume. If "
+             "you have corrected the settings, apply them with drover repair " +
+             in.spec.name;
+    case AccessFault::kLogin:
+      if (!IsOnLocalHost(in.spec))
+        return "to enter the password: " + UpdateClusterCommand(in.spec.name);
+      [[fallthrough]];
+    default:
+      return EndpointRemedy(
+          in, in.world.cluster_fault,
+          "check endpoints, tls and auth in the cluster file, and that the nodes are running");
+  }
+}
+
 Finding RunP1(const CheckInput& in) {
   if (!in.world.cluster_error.empty()) {
     if (const Problem stopped = StoppedNodes(in); !stopped.empty())
       return Block(stopped.what + "; " + in.world.cluster_error, stopped.remedy);
-    return Block(
-        in.world.cluster_error,
-        EndpointRemedy(
-            in, in.world.cluster_fault,
-            "check endpoints, tls and auth in the cluster file, and that the nodes are running"));
+    return Block(in.world.cluster_error, RemedyOfSilence(in));
+  }
+  if (const auto& rejections = in.world.cluster.rejections; !rejections.empty()) {
+    return Block(rejections.begin()->first + " rejects requests: " + rejections.begin()->second,
+                 LargerHeapRemedy(in.spec));
   }
   std::map<std::string, std::vector<std::string>> by_uuid;
   std::vector<std::string> dead;
   AccessFault fault = AccessFault::kOther;
   for (const EndpointView& endpoint : in.world.cluster.endpoints) {
     if (!endpoint.error.empty()) {
-      dead.push_back(endpoint.url + " (" + endpoint.error + ")");
+      dead.push_back(endpoint.error.starts_with(endpoint.url)
+                         ? endpoint.error
+                         : endpoint.url + " (" + endpoint.error + ")");
       if (endpoint.fault <= AccessFault::kNoTunnel) fault = std::max(fault, endpoint.fault);
     } else {
       by_uuid[endpoint.cluster_uuid].push_back(endpoint.url);
@@ -101,20 +128,18 @@ Finding RunP1(const CheckInput& in) {
     return Block("the cluster has no uuid yet (GET /): it has not formed",
                  "wait until a cluster manager is elected");
   }
-  std::vector<Problem> warnings;
   if (!dead.empty()) {
-    warnings.push_back(
-        {"no answer from " + Join(dead),
-         EndpointRemedy(in, fault, "check why the node is unreachable, or correct the endpoint")});
+    return Warn(
+        "no answer from " + Join(dead),
+        EndpointRemedy(in, fault, "check why the node is unreachable, or correct the endpoint"));
   }
-  if (UsesAgents(in.spec) && in.spec.tls.trust_agent && IsTlsEndpoint(in.spec.endpoints.front())) {
-    warnings.push_back(
-        {"the nodes' certificates are not verified: each agent picks its container (tls.trust)",
-         "nothing is needed if you trust the hosts; otherwise set tls.ca and tls.server_name"});
-  }
-  if (!warnings.empty()) return WarnOf(warnings);
+  const bool trusts_agents =
+      UsesAgents(in.spec) && in.spec.tls.trust_agent && IsTlsEndpoint(in.spec.endpoints.front());
   return Pass(std::to_string(in.world.cluster.endpoints.size()) + " endpoints" +
-              (UsesAgents(in.spec) ? " through the agents" : "") + ", cluster uuid " + uuid);
+              (UsesAgents(in.spec) ? " through the agents" : "") + ", cluster uuid " + uuid +
+              (trusts_agents ? "; the nodes' certificates are not verified, because each agent "
+                               "picks its container (tls.trust)"
+                             : ""));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "controller/model/log_command.h"
 #include "controller/rollout/checks/write_blocks.h"
 #include "controller/rollout/node/failing.h"
+#include "controller/rollout/repair/dependencies.h"
 
 namespace drover::rollout {
 namespace {
@@ -134,6 +135,27 @@ Flow ReviveServices(Engine& e, const World& world) {
   return Flow::kWait;
 }
 
+Flow StartDependencies(Engine& e, const World& world) {
+  if (!e.plan().StopsAll() || (!e.plan().request.repair && !e.plan().undo)) return Flow::kProceed;
+  for (const PlannedMember& node : e.plan().members) {
+    const ServiceView* service = world.Service(node.host, node.project, node.service);
+    if (service == nullptr || !service->container || service->container->state == "running")
+      continue;
+    for (const ServiceView* needed :
+         StoppedDependencies(*service, *world.Project(node.host, node.project))) {
+      const StoppedService one{node.host, node.project, needed->name, &*needed->container};
+      // An old container must never start on the data of a node.
+      const bool is_node = std::ranges::any_of(
+          e.plan().spec.members,
+          [&one](const MemberSpec& member) { return Place(member) == one.Path(); });
+      if (is_node || std::ranges::count(e.r().stack.started, one.Path()) > 0) continue;
+      StartService(e, one);
+      return Flow::kWait;
+    }
+  }
+  return Flow::kProceed;
+}
+
 void OnServiceStarted(Engine& e, Outstanding action, const OperationEnd& end) {
   const auto* start = std::get_if<StartOperation>(&action.action);
   if (start == nullptr) return;
@@ -168,7 +190,10 @@ void ReportStack(Engine& e, const World& world) {
         service, "the service " + service.name + " on " + service.host + " ran before, and has"));
   }
   if (!started.empty()) {
-    e.r().outcome.push_back("exited during the rollout, and started again: " + Join(started));
+    const bool found_down = e.plan().request.repair || e.plan().undo;
+    e.r().outcome.push_back(
+        (found_down ? "also started: " : "exited during the rollout, and started again: ") +
+        Join(started));
   }
   for (int i = e.members(); i < e.slots(); ++i) {
     if (e.member(i).step == MemberStep::kDone) ReportCompanion(e, world, e.planned(i));

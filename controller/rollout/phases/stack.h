@@ -13,6 +13,8 @@ namespace drover::rollout {
 // Starts a service that has exited during the rollout, or waits for those that were started. After
 // a wait, the caller observes again.
 Flow ReviveServices(Engine& e, const World& world);
+// The same for a service that a node depends on, before a repair or a rollback starts that node.
+Flow StartDependencies(Engine& e, const World& world);
 void OnServiceStarted(Engine& e, Outstanding action, const OperationEnd& end);
 // The agent of `host` is gone, and the rollout does not wait for it to start a service.
 void ForgetServiceStarts(Engine& e, const std::string& host);

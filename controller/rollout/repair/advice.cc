@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <set>
 
+#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "common/health/node_log.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/repair/dependencies.h"
+#include "controller/rollout/repair/serving_advice.h"
 #include "controller/rollout/trial/trial_verdict.h"
 
 namespace drover::rollout {
@@ -130,6 +133,18 @@ std::optional<Advice> DataObstacle(const DiagnosedNode& node) {
                 ", which Drover does not migrate. Start that version again."};
 }
 
+std::optional<Advice> PortObstacle(const DiagnosedNode& node) {
+  if (node.facts().taken_ports.empty()) return std::nullopt;
+  const auto& [number, container] = *node.facts().taken_ports.begin();
+  const std::string port = std::to_string(number), line = node.LocationOf("ports");
+  const std::string text = " has port " + port + ", which " + node.name +
+                           " needs. Stop it, or change the port" +
+                           (line.empty() ? "." : " in " + line + ".");
+  if (!container.empty()) return Advice{"The container " + container + text};
+  return Advice{"Another program" + text + " To find it:",
+                "ss -ltnp " + ShellWord("sport = :" + port)};
+}
+
 TrialRun LastRun(const DiagnosedNode& node) {
   const NodeFacts& facts = node.facts();
   return {TrialOutcome::kExited,    facts.exit_code.value_or(0),
@@ -159,9 +174,13 @@ std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& r
   if (has_directory && (was_denied || IsOwnedByAnother(node.facts())) &&
       ContainsAny(cause, {node.facts().data_path}))
     return WrongOwner(node);
+  if (const auto taken = PortObstacle(node)) return taken;
+  if (const auto quorum = AdviceForLostQuorum(node, run.log)) return quorum;
   if (ContainsAny(cause, {"port is already allocated"})) {
-    return Advice{"Another container has that port. Stop it, or change the port. To find it:",
-                  "docker ps --format '{{.Names}} {{.Ports}}'"};
+    return Advice{
+        "Another container had that port. If it still has, stop it, or change the port. To find "
+        "it:",
+        "docker ps --format '{{.Names}} {{.Ports}}'"};
   }
   if (ContainsAny(cause, {"address already in use", "Address already in use"}))
     return Advice{"Another program has that port. Stop it, or change the port. To find it:",
@@ -201,7 +220,10 @@ std::vector<Advice> AdviceAfterRepair(const std::vector<DiagnosedNode>& nodes, c
     std::vector<std::string> stopped;
     for (const ServiceView& service : project->services) {
       if (service.node != nullptr) continue;
-      if (!service.container || service.container->state != "running")
+      const bool is_started =
+          std::ranges::any_of(StoppedDependencies(node.service, *project),
+                              [&service](const ServiceView* one) { return one == &service; });
+      if (!is_started && (!service.container || service.container->state != "running"))
         stopped.push_back(service.name);
       const std::string& image = service.container ? service.container->image : service.image;
       if (IsDashboards(image) && ParseImage(image).tag != version)
@@ -209,9 +231,7 @@ std::vector<Advice> AdviceAfterRepair(const std::vector<DiagnosedNode>& nodes, c
                           service.name + "."});
     }
     if (stopped.empty() || node.facts().compose.empty()) continue;
-    std::string command;
-    for (const std::string& word : node.facts().compose) command += ShellWord(word) + " ";
-    command += "up -d --no-deps";
+    std::string command = ShellCommand(node.facts().compose) + " up -d --no-deps";
     for (const std::string& name : stopped) command += " " + ShellWord(name);
     advice.push_back({"A repair starts only the nodes. To start " + Join(stopped) + ":", command});
   }

@@ -20,6 +20,9 @@ struct Advice {
 // Why no version may be started on the node's data; nothing if one may.
 std::optional<Advice> DataObstacle(const DiagnosedNode& node);
 
+// Why Docker would not start its container; nothing if its ports are free.
+std::optional<Advice> PortObstacle(const DiagnosedNode& node);
+
 // The last run of the node's container.
 TrialRun LastRun(const DiagnosedNode& node);
 

@@ -67,7 +67,7 @@ std::vector<std::string> DiagnosedNode::IndexesTooOldFor(const Version& version)
 }
 
 std::string DiagnosedNode::Summary() const {
-  if (down && !health.needs_start)
+  if (down && !health.needs_start && !is_stuck)
     return name + " runs, but its version cannot join the other nodes";
   return name + " " + health.what +
          (ExitedOnAnotherImage() ? " on its earlier image " + service.container->image : "");
@@ -96,7 +96,10 @@ StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const Wor
       if (image.reference == node.service.image) node.image_version = VersionInImage(image);
     }
     const bool serves = world.cluster.NodeWithId(node.facts().node_id) != nullptr;
-    node.down = !serves && (node.health.needs_start || CannotJoin(node, world.cluster));
+    node.is_stuck = node.health.cause == health::Cause::kRejectsRequests ||
+                    AwaitsEditedSettings(node.service, node.health, world);
+    node.down = (!serves && (node.health.needs_start || CannotJoin(node, world.cluster))) ||
+                AwaitsEditedSettings(node.service, node.health, world);
   }
   return nodes;
 }

@@ -20,6 +20,7 @@ struct DiagnosedNode {
   bool down = false;  // also if it runs a version that cannot join the others
   std::optional<Version> data_version, image_version;
   std::string node_name = {};  // in OpenSearch; empty if only the node itself could say
+  bool is_stuck = false;       // it runs but does not serve, and a restart may cure that
 
   [[nodiscard]] const NodeFacts& facts() const { return *service.node; }
   // "PATH:LINE" of a setting; empty if it is unknown.

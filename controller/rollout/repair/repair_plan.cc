@@ -11,6 +11,7 @@
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/versions/stay.h"
 #include "controller/rollout/repair/advice.h"
+#include "controller/rollout/repair/dependencies.h"
 #include "controller/rollout/returning/join_rules.h"
 #include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -221,6 +222,8 @@ PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target
     member.cold_copy = member.data_path;
     AddNote("back up its data", &member);
   }
+  if (const std::string note = DescribeDependencies(node.service, project); !note.empty())
+    AddNote(note, &member);
   if (const ImageEdit* edit = project.Edit(member.service, member.to_image)) {
     for (const auto& [service, image] : edit->others) member.along.push_back(service);
     AddNote(
@@ -261,6 +264,7 @@ void CompleteRepairPlan(const std::vector<DiagnosedNode>& nodes, const RepairTar
   std::set<std::string> indexes;
   for (const DiagnosedNode& node : nodes) {
     if (!node.down) plan->others.push_back(Identified(node));
+    if (node.down && node.is_stuck) plan->request.members.push_back(Place(node.member));
     if (node.down)
       versions.insert(target.rebuilds || target.moved ? target.version : *node.data_version);
     for (const auto& [name, created] : node.facts().indexes) indexes.insert(name);

@@ -24,6 +24,9 @@ bool RunsWithoutRepair(const Engine& e, int i, const World& world) {
   const auto& container = world.Service(planned.host, planned.project, planned.service)->container;
   if (!e.plan().request.image.empty() && container && container->image != planned.to_image)
     return false;
+  if (std::ranges::count(e.plan().request.members,
+                         planned.host + "/" + planned.project + "/" + planned.service) > 0)
+    return false;
   const bool listens = planned.volume == VolumeChange::kNone && facts.listens == true;
   return !e.member(i).node.renewed() && (listens || NodeOf(e, i, world.cluster.nodes) != nullptr);
 }

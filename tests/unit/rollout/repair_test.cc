@@ -2,7 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "controller/rollout/repair/advice.h"
+#include "controller/rollout/repair/dependencies.h"
 #include "controller/rollout/repair/repair_plan.h"
+#include "controller/rollout/repair/serving_advice.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 
@@ -357,6 +359,45 @@ TEST_F(RepairTest, AMoveIsRefusedIfItLosesOtherFiles) {
   EXPECT_EQ(verdict(), Verdict::kBlock);
   Break({"h1"}, kOld);
   EXPECT_EQ(verdict(), Verdict::kBlock);
+}
+
+TEST_F(RepairTest, ANodeThatRejectsRequestsIsRestartedOnceItsFileHasChanged) {
+  world_.cluster.rejections["os-2"] = "Data too large";
+  EXPECT_EQ(Nodes()[1].health.Text(), "rejects requests: Data too large");
+  EXPECT_FALSE(Nodes()[1].down);
+  EXPECT_EQ(AdviceForRunningNode(Nodes()[1], HealthySpec(), world_).value().command,
+            "drover restart " + HealthySpec().name);
+  Service("h1").differences =
+      Service("h2").differences = {{DifferenceKind::kVariable, "OPENSEARCH_JAVA_OPTS"}};
+  EXPECT_FALSE(Nodes()[0].down);
+  EXPECT_TRUE(Nodes()[1].down);
+}
+
+TEST_F(RepairTest, ALostQuorumNamesOnlyTheVolumeOfAVoter) {
+  facts_["h1"]->unused_volumes = {{.name = "voter", .node_id = "AbC"},
+                                  {.name = "other", .node_id = "XyZ"}};
+  const std::string text =
+      AdviceForLostQuorum(
+          Nodes()[0],
+          {"{XyZ} does not have quorum in voting configuration VotingConfiguration{AbC}"})
+          .value()
+          .text;
+  EXPECT_THAT(text, HasSubstr("the unused volume voter has the data of node AbC. Put"));
+  EXPECT_FALSE(AdviceForLostQuorum(Nodes()[0], {"started"}));
+}
+
+TEST_F(RepairTest, StartsOnlyTheDependenciesThatWereStoppedWithTheNode) {
+  Break({"h1"}, kOld);
+  const Time stop = Service("h1").container->finished_at = world_.at;
+  ProjectView project = Project(world_, "h1");
+  for (const auto& [name, exited] :
+       {std::pair("collector", stop + Millis(1)), std::pair("job", stop - Millis(9000))}) {
+    project.services.push_back(
+        {.name = name, .container = ContainerView{.state = "exited", .finished_at = exited}});
+    project.services.front().depends_on[name] = "service_started";
+  }
+  EXPECT_EQ(DescribeDependencies(project.services.front(), project),
+            "start collector, which it depends on");
 }
 
 }  // namespace

@@ -1,0 +1,59 @@
+#include "controller/rollout/repair/dependencies.h"
+
+#include <algorithm>
+#include "common/base/quoting.h"
+#include "common/base/words.h"
+
+namespace drover::rollout {
+namespace {
+
+// Compose stops a dependency last, but `docker stop` and a shutdown stop all at once.
+constexpr Millis kSameStop = std::chrono::minutes(2);
+
+std::vector<const ServiceView*> DependenciesOf(const ServiceView& node,
+                                               const ProjectView& project) {
+  std::vector<const ServiceView*> found;
+  for (const auto& [name, condition] : node.depends_on) {
+    const ServiceView* service = project.Service(name);
+    const bool is_node =
+        service != nullptr && (service->node != nullptr || service->image == node.image ||
+                               (service->container && service->container->run));
+    if (service != nullptr && !is_node && condition != "service_completed_successfully")
+      found.push_back(service);
+  }
+  return found;
+}
+
+}  // namespace
+
+std::vector<const ServiceView*> StoppedDependencies(const ServiceView& node,
+                                                    const ProjectView& project) {
+  std::vector<const ServiceView*> stopped = DependenciesOf(node, project);
+  std::erase_if(stopped, [&node](const ServiceView* service) {
+    const std::optional<ContainerView>& container = service->container;
+    if (!node.container || !container || container->state != "exited") return true;
+    const bool is_daemon =
+        container->restart_policy == "always" || container->restart_policy == "unless-stopped";
+    const bool was_signaled = container->exit_code > 128;
+    return container->finished_at <
+           node.container->finished_at - (is_daemon || was_signaled ? kSameStop : Millis(0));
+  });
+  return stopped;
+}
+
+std::string DescribeDependencies(const ServiceView& node, const ProjectView& project) {
+  const std::vector<const ServiceView*> started = StoppedDependencies(node, project);
+  std::vector<std::string> notes;
+  for (const ServiceView* service : DependenciesOf(node, project)) {
+    if (std::ranges::count(started, service) > 0) {
+      notes.push_back("start " + service->name + ", which it depends on");
+    } else if (!service->compose.empty() &&
+               (!service->container || service->container->state != "running")) {
+      notes.push_back("leave " + service->name + " stopped (if the node needs it, first run " +
+                      ShellCommand(service->compose) + " up -d " + ShellWord(service->name) + ")");
+    }
+  }
+  return Joined(notes, "; ");
+}
+
+}  // namespace drover::rollout

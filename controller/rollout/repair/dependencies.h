@@ -1,0 +1,21 @@
+// The services under `depends_on` of a node that is down, such as the collector of its log.
+#ifndef DROVER_CONTROLLER_ROLLOUT_REPAIR_DEPENDENCIES_H_
+#define DROVER_CONTROLLER_ROLLOUT_REPAIR_DEPENDENCIES_H_
+
+#include <string>
+#include <vector>
+#include "controller/model/operation.h"
+
+namespace drover::rollout {
+
+// Those that were stopped with the node or after it. One that had exited before is a finished job,
+// or not needed. Other nodes are left out.
+std::vector<const ServiceView*> StoppedDependencies(const ServiceView& node,
+                                                    const ProjectView& project);
+
+// For the plan of a repair; empty if there is nothing to say.
+std::string DescribeDependencies(const ServiceView& node, const ProjectView& project);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_DEPENDENCIES_H_
