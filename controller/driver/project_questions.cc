@@ -92,6 +92,7 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
     question->backed_up_services.push_back(member.service);
   if (options.request.repair) {
     question->diagnosed_services.push_back(member.service);
+    question->processes = options.preflight;  // for whether its image is still on the host
     question->restores.push_back({member.service, "", "", ""});
     if (service == nullptr || options.request.HasTarget()) return;
     question->images.push_back(service->image);

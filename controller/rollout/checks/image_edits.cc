@@ -1,4 +1,5 @@
 // Whether the image in the project's files can be replaced, and by which.
+#include "common/base/quoting.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
@@ -56,11 +57,22 @@ std::string BuildRemedy(const CheckInput& in, const Match& match) {
   const bool has_version_tag =
       match.node != nullptr &&
       KindOfTag(match.service->image, match.node->version) == TagKind::kVersion;
+  const ServiceView& service = *match.service;
+  // The containerd image store deletes an image when a build moves its last tag.
+  const std::string keep =
+      !service.container ? ""
+                         : "docker tag " + service.container->image_id + " " +
+                               ShellWord(match.spec->project + ":previous-" + service.name) + "\n";
+  const std::string compose =
+      service.compose.empty()
+          ? "cd " + ShellWord(match.project->working_dir) + " && " + ComposeCommand(match.host)
+          : ShellCommand(service.compose);
   return "change the Dockerfile or its build arguments" +
          std::string(has_version_tag ? ", and the tag in the Compose file," : "") + " to " +
-         version + ", run " + ComposeCommand(match.host) + " build " + match.service->name +
-         " in " + match.project->working_dir + " on " + match.spec->host +
-         ", then: drover upgrade " + in.spec.name + " --to " + version + " --from-files";
+         version + ". Then keep the running image for a rollback, and build the new one, on " +
+         match.spec->host + ". Then upgrade:\n\n" + keep + compose + " build " +
+         ShellWord(service.name) + "\ndrover upgrade " + in.spec.name + " --to " + version +
+         " --from-files";
 }
 
 Problem TagProblem(const CheckInput& in, const Match& match) {

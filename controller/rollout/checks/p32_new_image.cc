@@ -24,6 +24,7 @@ struct Seen {
   std::vector<Problem> problems;
   std::vector<std::string> unknown;
   int found = 0, versions = 0;
+  bool is_to_be_built = false;
   bool unreadable = false;  // an image is on its host, so a later look would not tell more
 };
 
@@ -33,6 +34,11 @@ void LookAt(const CheckInput& in, const std::string& host, const ImageView& imag
   const bool of_member = node != nullptr;
   const std::string build = of_member ? BuildRemedy(in, *node) : "";
   const std::string& version = in.request.to_version;
+  // Nobody has named that image, and P23 says how to build one.
+  if (!build.empty() && !image.present && !in.request.from_files && in.request.image.empty()) {
+    seen->is_to_be_built = true;
+    return;
+  }
   if (image.present ? image.error.empty() || !image.paths.empty() || !of_member || in.spec.service
                     : !image.digest.empty()) {
     ++seen->found;
@@ -89,8 +95,9 @@ Finding RunP32(const CheckInput& in) {
     }
   }
   if (!seen.problems.empty()) return BlockOf(seen.problems);
+  if (seen.is_to_be_built) return CheckedLater("the new image has yet to be built", "");
   if (!seen.unknown.empty() || seen.found == 0) {
-    return NotChecked(
+    return (seen.unreadable ? NotChecked : CheckedLater)(
         seen.unknown.empty() ? "no host reported on the new image" : Join(seen.unknown),
         seen.unreadable ? "the version will not be checked before a node starts it: make sure that "
                           "the image contains " +
