@@ -64,6 +64,13 @@ void ToProto(const rollout::CheckResult& check, pb::CheckResult* out) {
   out->set_not_checked(check.not_checked || check.verdict == rollout::Verdict::kNotChecked);
   if (check.verdict != rollout::Verdict::kPass && Declares(check, &rollout::Check::needs_data_move))
     out->set_needs_data_move(true);
+  if (check.runs_later) out->set_runs_later(true);
+  if (check.needs_admin_certificate) out->set_needs_admin_certificate(true);
+  for (const rollout::CheckProblem& problem : check.problems) {
+    pb::CheckProblem& shown = *out->add_problems();
+    shown.set_evidence(problem.evidence);
+    shown.set_remedy(problem.remedy);
+  }
 }
 
 grpc::Status ToGrpc(const Status& status, const driver::Refusal& refusal) {

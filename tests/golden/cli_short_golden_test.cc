@@ -41,16 +41,16 @@ std::string ShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster) 
 
 TEST(ShortScreens, APlanAndABlockedOne) {
   Expect("cli/short_plan.txt",
-         cli::Print(cli::RenderShortPlan(PlanWithCompanions(), {}, At(80)), At(80)));
+         cli::Print(cli::RenderShortPlan(PlanWithCompanions(), At(80)), At(80)));
   Expect("cli/short_plan_blocked.txt",
-         cli::Print(cli::RenderShortPlan(BlockedPlan(), {}, At(80)), At(80)));
+         cli::Print(cli::RenderShortPlan(BlockedPlan(), At(80)), At(80)));
 }
 
 TEST(ShortScreens, AFleetNamesItsNodesAndItsCluster) {
   cli::View view = At(80);
   view.in_fleet = true;
   Expect("cli/short_plan_fleet.txt",
-         cli::Print(cli::RenderShortPlan(PlanWithCompanions(), {}, view), view));
+         cli::Print(cli::RenderShortPlan(PlanWithCompanions(), view), view));
   v1::Rollout rollout = OneNode("state: ROLLOUT_STATE_ROLLING");
   rollout.mutable_members(0)->mutable_wait()->set_reason("waits for its agent");
   const v1::MemberProgress node = rollout.members(0);
@@ -128,7 +128,7 @@ TEST(ShortScreens, ARootCauseIsSaidOnceAndReplacesTheLog) {
 
 TEST(ShortScreens, TheHealthyTimeIsPlannedAndCountedDown) {
   const v1::Plan plan = With(PlanWithCompanions(), "min_healthy_time { seconds: 60 }");
-  EXPECT_THAT(cli::Print(cli::RenderShortPlan(plan, {}, At(80)), At(80)),
+  EXPECT_THAT(cli::Print(cli::RenderShortPlan(plan, At(80)), At(80)),
               HasSubstr("must stay healthy for 1 min"));
   v1::Rollout rollout = OneNode(
       "state: ROLLOUT_STATE_ROLLING wait { reason: 'os-2 to stay healthy' fixed_length: true }");

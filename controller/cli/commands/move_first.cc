@@ -51,8 +51,7 @@ Lines RenderMoveFirst(Session& session, const local::DataMove& move, v1::Plan pl
   Lines lines{Line("First, move the data", Tone::kBold), Line()};
   Append(lines, move.lines);
   lines.emplace_back();
-  Append(lines, local::PlanLines(session, plan,
-                                 session.is_table() ? session.OutView() : session.ErrView()));
+  Append(lines, local::PlanLines(plan, session.is_table() ? session.OutView() : session.ErrView()));
   return lines;
 }
 

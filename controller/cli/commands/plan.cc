@@ -49,7 +49,7 @@ Exit MakePlan(Session& session, const PlanArgs& given) {
   }
   const auto move = PlanMoveFirst(session, args, plan);
   const Exit exit = session.Show(plan, move ? RenderMoveFirst(session, *move, plan)
-                                            : local::PlanLines(session, plan, session.OutView()));
+                                            : local::PlanLines(plan, session.OutView()));
   if (exit != Exit::kOk) return exit;
   if (move) session.Say("nothing was changed; to run both steps: " + UpgradeCommand(args));
   if (IsBlocked(plan)) return Exit::kRefused;
@@ -67,7 +67,7 @@ Exit MakePlan(Session& session, const PlanArgs& given) {
 // Shows the plan and asks for it. Nothing: it may start.
 std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   session.Explain(
-      local::PlanLines(session, plan, session.is_table() ? session.OutView() : session.ErrView()));
+      local::PlanLines(plan, session.is_table() ? session.OutView() : session.ErrView()));
   if (IsBlocked(plan)) {
     session.Say("error: refused: a check blocks; nothing was changed", Tone::kBad);
     return Exit::kRefused;

@@ -165,11 +165,9 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
                            : Watch(session, options);
 }
 
-Lines PlanLines(Session& session, const v1::Plan& plan, const View& view) {
+Lines PlanLines(const v1::Plan& plan, const View& view) {
   if (view.verbose || ChangesNothing(plan)) return RenderPlan(plan, view);
-  if (view.in_fleet) return RenderShortPlan(plan, {}, view);
-  const StatusOr<v1::Host> host = GetLocalHost(session.connection());
-  return RenderShortPlan(plan, OtherServices(host.value_or(v1::Host()), plan), view);
+  return RenderShortPlan(plan, view);
 }
 
 void ExplainImpact(Session& session, const v1::Plan& plan) {

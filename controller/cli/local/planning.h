@@ -23,7 +23,7 @@ bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files);
 std::optional<Exit> Attach(Session& session, const PlanArgs& args);
 
 // The plan, in the form that this session shows.
-Lines PlanLines(Session& session, const v1::Plan& plan, const View& view);
+Lines PlanLines(const v1::Plan& plan, const View& view);
 
 // Prints what a plan that can start does to this host, unless its short form has said so.
 void ExplainImpact(Session& session, const v1::Plan& plan);

@@ -173,8 +173,8 @@ class Draft {
     proposal_.spec.tls.trust_agent = scheme == "https";
     if (proposal_.spec.tls.trust_agent) {
       Note(
-          "trust: agent does not verify the nodes' certificates; to verify them, replace it with "
-          "ca and server_name");
+          "Drover reaches the nodes through their agents, and does not verify their certificates. "
+          "To verify them, set tls.ca and tls.server_name in the cluster file");
     }
     if (certificate) Note("the nodes require tls.client_certificate and tls.client_key");
     NoteAccess(user, false);

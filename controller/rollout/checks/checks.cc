@@ -111,6 +111,30 @@ std::vector<CheckDefinition> CheckDefinitions() {
   return definitions;
 }
 
+std::vector<std::string> MergeEqualFindings(const std::vector<std::string>& findings) {
+  struct Merged {
+    std::vector<std::string> hosts;
+    std::string rest;  // "/PROJECT/SERVICE: TEXT", or all of a finding without a place
+  };
+  std::vector<Merged> merged;
+  for (const std::string& finding : findings) {
+    const std::string place = finding.substr(0, finding.find(' '));
+    const size_t slash =
+        place.ends_with(':') && std::ranges::count(place, '/') == 2 ? place.find('/') : 0;
+    auto same = std::ranges::find(merged, finding.substr(slash), &Merged::rest);
+    if (same == merged.end()) same = merged.insert(same, {{}, finding.substr(slash)});
+    if (slash > 0) same->hosts.push_back(finding.substr(0, slash));
+  }
+  std::vector<std::string> texts;
+  for (const auto& [hosts, rest] : merged) {
+    const size_t colon = rest.find(": ");
+    texts.push_back(hosts.size() < 2
+                        ? Join(hosts) + rest
+                        : rest.substr(1, colon - 1) + " on " + Join(hosts) + rest.substr(colon));
+  }
+  return texts;
+}
+
 Finding BlockOf(const std::vector<Problem>& problems) {
   std::vector<std::string> evidence;
   std::vector<std::string> remedies;
@@ -120,8 +144,13 @@ Finding BlockOf(const std::vector<Problem>& problems) {
     if (!said && remedies.size() < kMostRemedies) remedies.push_back(problem.remedy);
   }
   std::string remedy;
-  for (const std::string& one : remedies) remedy += (remedy.empty() ? "" : "; ") + one;
-  Finding finding = Block(Join(evidence), remedy);
+  // What follows an empty line is a script.
+  for (const std::string& one : remedies)
+    remedy += (remedy.empty()                             ? ""
+               : remedy.find("\n\n") == std::string::npos ? "; "
+                                                          : "\n\n") +
+              one;
+  Finding finding = Block(Join(MergeEqualFindings(evidence)), remedy);
   finding.problems = problems;
   return finding;
 }

@@ -59,6 +59,7 @@ struct Finding {
   // Of a kBlock that no waiver lifts although the check can be waived: why not.
   std::string final_because;
   std::vector<Problem> problems = {};  // of a kBlock, if it consists of several
+  bool runs_later = false, needs_admin_certificate = false;  // as in CheckResult
 };
 
 // Whether a check's pass still holds when a node stops.
@@ -126,6 +127,12 @@ inline Finding NotChecked(std::string reason, std::string remedy) {
   return {Verdict::kNotChecked, std::move(reason), std::move(remedy), ""};
 }
 // `evidence` is what was observed. There is no pass without it.
+// It runs again once the images are on the hosts, before any node stops.
+inline Finding CheckedLater(std::string reason, std::string remedy) {
+  Finding finding = NotChecked(std::move(reason), std::move(remedy));
+  finding.runs_later = true;
+  return finding;
+}
 inline Finding Pass(std::string evidence) {
   if (evidence.empty()) return NotChecked("nothing was observed", "");
   return {Verdict::kPass, std::move(evidence), "", ""};
@@ -141,6 +148,8 @@ inline Finding Block(std::string evidence, std::string remedy, std::string final
 std::string SubjectOf(const IndexView& index);
 
 // Blocks with all of them, each with its remedy.
+// Says once what several hosts have in common: "PROJECT/SERVICE on a and b: TEXT".
+std::vector<std::string> MergeEqualFindings(const std::vector<std::string>& findings);
 Finding BlockOf(const std::vector<Problem>& problems);
 Finding WarnOf(const std::vector<Problem>& problems);
 Finding NotCheckedOf(const std::vector<Problem>& problems);

@@ -118,7 +118,7 @@ Finding RunP12(const CheckInput& in) {
             in.request.to_version);
   }
   if (!seen.unknown.empty()) {
-    return NotChecked(
+    return CheckedLater(
         Join(seen.unknown) + "; this is checked after the pull, before any node stops", "");
   }
   return Pass("every plugin that a node runs is in the new image");

@@ -13,7 +13,8 @@ constexpr Millis kDay{24LL * 60 * 60 * 1000};
 constexpr Millis kSoon = 30 * kDay;
 
 struct SeenTimes {
-  std::vector<std::string> ended, soon, unknown;
+  std::vector<std::string> ended, unknown;
+  std::vector<Problem> soon;
 };
 
 // Not after a rollout could still run: a node cannot join with a certificate that has ended.
@@ -25,7 +26,7 @@ void AddCertificate(const std::string& whose, const std::optional<Time>& ends, T
   if (left < kDay) {
     seen->ended.push_back(text);
   } else if (left < kSoon) {
-    seen->soon.push_back(text);
+    seen->soon.push_back({text, "replace it before then"});
   }
 }
 
@@ -35,8 +36,10 @@ Finding RunP26(const CheckInput& in) {
   for (const EndpointView& endpoint : in.world.cluster.endpoints) {
     if (!IsTlsEndpoint(endpoint.url) || !endpoint.error.empty()) continue;
     secured = true;
-    AddCertificate("the certificate of " + endpoint.url, endpoint.certificate_ends, in.world.at,
-                   &seen);
+    AddCertificate("the certificate of " + (UsesAgents(in.spec) && !endpoint.node_name.empty()
+                                                ? endpoint.node_name
+                                                : endpoint.url),
+                   endpoint.certificate_ends, in.world.at, &seen);
     if (!endpoint.certificate_ends) {
       seen.unknown.push_back("the expiry date of the certificate of " + endpoint.url +
                              " is not known");
@@ -55,18 +58,16 @@ Finding RunP26(const CheckInput& in) {
     if (match.host == nullptr || !match.host->connected) continue;
     const Millis offset = match.host->clock_offset;
     if (offset <= kSkew && offset >= -kSkew) continue;
-    seen.soon.push_back("the clock of " + match.host->name + " is " +
-                        FormatDuration(offset < Millis(0) ? -offset : offset) +
-                        (offset < Millis(0) ? " behind" : " ahead"));
+    seen.soon.push_back({"the clock of " + match.host->name + " is " +
+                             FormatDuration(offset < Millis(0) ? -offset : offset) +
+                             (offset < Millis(0) ? " behind" : " ahead"),
+                         "synchronize the clocks with NTP"});
   }
   if (!seen.ended.empty()) {
     return Block(Join(seen.ended) + ": within a day",
                  "replace the certificate first: a node that restarts with it cannot join");
   }
-  if (!seen.soon.empty()) {
-    return Warn(Join(seen.soon),
-                "synchronize clocks with NTP; replace certificates that expire soon");
-  }
+  if (!seen.soon.empty()) return WarnOf(seen.soon);
   if (!seen.unknown.empty())
     return NotChecked(Join(seen.unknown), "check it with openssl s_client");
   if (certificates)

@@ -126,12 +126,16 @@ Finding Summarize(const PlanRequest& request, const RecreateFindings& found) {
       remedy += (remedy.empty() ? "" : "; ") + problem.remedy;
     }
   }
-  const std::string all = Join(evidence, kMostDifferences);
+  const std::string all = Join(MergeEqualFindings(evidence), kMostDifferences);
   if (!found.harms.empty()) return Block(all, remedy, kFinalHarm);
   if (!found.losses.empty())
     return Block(all, remedy + "; or accept the loss: --waive P31 --reason TEXT");
   if (!found.unknown.empty()) return NotChecked(all, remedy);
-  if (!found.changes.empty()) return Warn(all, remedy);
+  if (!found.changes.empty()) {
+    Finding finding = Warn(all, remedy);
+    finding.problems = found.changes;
+    return finding;
+  }
   if (request.KeepsContainers())
     return Pass("the same containers start again, on the same data directories");
   return Pass(

@@ -41,6 +41,22 @@ Status CheckWaiver(const Waiver& waiver) {
   return OkStatus();
 }
 
+// Empty if the finding says no more than one of them would.
+std::vector<CheckProblem> ProblemsByRemedy(const Finding& finding) {
+  constexpr size_t kMostProblems = 6;
+  std::vector<CheckProblem> grouped;
+  for (const Problem& first : finding.problems) {
+    if (std::ranges::count(grouped, first.remedy, &CheckProblem::remedy) > 0) continue;
+    std::vector<std::string> evidence;
+    for (const Problem& one : finding.problems) {
+      if (one.remedy == first.remedy) evidence.push_back(one.what);
+    }
+    grouped.push_back({Join(MergeEqualFindings(evidence), evidence.size()), first.remedy});
+  }
+  return grouped.size() > 1 && grouped.size() <= kMostProblems ? grouped
+                                                               : std::vector<CheckProblem>();
+}
+
 }  // namespace
 
 bool Declares(const CheckResult& result, bool Check::*property) {
@@ -61,6 +77,10 @@ CheckResult Judge(const Check& check, const Finding& finding, const PlanRequest&
   result.evidence = finding.evidence;
   result.remedy = finding.remedy;
   const Waiver* waiver = WaiverOf(request, check.id);
+  result.runs_later = finding.runs_later && !check.protects_data;
+  result.needs_admin_certificate = finding.needs_admin_certificate;
+  if (waiver == nullptr && finding.verdict == Verdict::kWarn)
+    result.problems = ProblemsByRemedy(finding);
   result.not_checked = finding.verdict == Verdict::kNotChecked;
   if (result.not_checked) {
     if (!check.protects_data) return result;

@@ -28,6 +28,11 @@ enum class Strategy { kRolling, kFull };
 
 enum class Verdict { kPass, kWarn, kBlock, kWaived, kNotChecked };
 
+struct CheckProblem {
+  std::string evidence, remedy;
+  bool operator==(const CheckProblem&) const = default;
+};
+
 struct CheckResult {
   std::string id, title;
   Verdict verdict = Verdict::kNotChecked;
@@ -36,6 +41,9 @@ struct CheckResult {
   bool not_checked = false;  // it could not run; also set if that blocks or was waived
   // Of kWaived: the subjects of the problems that the waiver covers. Empty: it covers all.
   std::vector<std::string> subjects = {};
+  // These three are described in drover.control.v1.CheckResult.
+  std::vector<CheckProblem> problems = {};
+  bool runs_later = false, needs_admin_certificate = false;
   bool operator==(const CheckResult&) const = default;
 };
 
@@ -140,6 +148,7 @@ struct BackupContents {
   std::vector<std::string> policies = {};  // the snapshot policies that it had stopped
   // Service → the backup's image, if the Compose file names another one on this host.
   std::map<std::string, std::string> images = {};
+  bool is_copy = false;  // the original cluster may still run
   bool operator==(const BackupContents&) const = default;
 };
 
@@ -160,7 +169,8 @@ struct PlanRequest {
   std::string image;  // full reference; empty: the tag is replaced
   // Go on with an upgrade whose controller is gone, from the newest snapshot that names one.
   bool adopt = false;
-  // Of a restart: names of the members to restart; empty: all. Of a repair: their places.
+  // Of a restart: names of the members to restart; empty: all. Of a repair: their places; in
+  // its plan, only of those that it restarts although they run.
   std::vector<std::string> members = {};
   // The operator accepts that the cluster does not serve while its only cluster manager restarts.
   bool accept_downtime = false;
@@ -202,6 +212,7 @@ struct PlanRequest {
   bool backup_only = false;  // a full-cluster restart whose purpose is its volume backups
   std::optional<BackupContents> restored = {};  // a repair that starts the data of this backup
   std::optional<Takeover> takeover = {};
+  Millis min_release_age{};  // of what a range chooses
 
   bool Waives(const std::string& check) const;
   // The same containers start again, so no edit of their files takes effect.

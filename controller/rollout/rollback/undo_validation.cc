@@ -26,8 +26,8 @@ Finding JudgeRollbackImage(const Plan& plan, const PlannedMember& member, const 
       return Block(what + " is missing, also in its registry: " + image.not_found, remedy);
     }
     if (!image.present)
-      return NotChecked(what + " is not pulled yet",
-                        "nothing to do: it is checked before any node stops");
+      return CheckedLater(what + " is not pulled yet",
+                          "nothing to do: it is checked before any node stops");
     const auto is_library = [&version](const std::string& path) {
       return path.ends_with("/" + LibraryOf(version));
     };
@@ -77,8 +77,8 @@ Finding JudgeRollbackPlugins(const Plan& plan, const World& world) {
                      "uses the plugin: --waive P12 --reason TEXT");
   }
   if (unknown.empty()) return Pass("the image has the plugins of the previous container");
-  return NotChecked("not seen yet: " + Join(unknown),
-                    "nothing to do: it is checked after the pull");
+  return CheckedLater("not seen yet: " + Join(unknown),
+                      "nothing to do: it is checked after the pull");
 }
 
 Finding JudgeRestoreRequests(const Plan& plan, const World& world) {

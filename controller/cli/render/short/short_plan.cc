@@ -92,7 +92,9 @@ std::string NewImages(const v1::Plan& plan) {
 }
 
 std::string BackupInWords(const v1::Plan& plan) {
-  if (plan.backup_only()) return "the data volume; then the same containers start again";
+  if (plan.backup_only())
+    return "the nodes' data, and no other service's; then the same containers start again";
+  if (plan.members().empty()) return "none; the data of your indexes does not change";
   std::vector<std::string> parts;
   if (!plan.own_backup().empty()) parts.push_back(plan.own_backup() + ", which you restore");
   if (!plan.snapshot().empty()) parts.push_back("a snapshot in repository " + plan.repository());
@@ -110,17 +112,34 @@ std::string RestoreInWords(const v1::Plan& plan) {
   return plan.tier() == 2 ? "the volume backup" : "snapshot " + plan.snapshot();
 }
 
-std::string DowntimeInWords(const v1::Plan& plan, const std::vector<std::string>& neighbors) {
-  if (!HasDowntime(plan)) return "none";
-  const std::string text = plan.members_size() == 1 ? "while the node restarts"
-                           : plan.strategy() == v1::STRATEGY_FULL
-                               ? "while the nodes restart"
-                               : "while the only cluster manager restarts";
-  return neighbors.empty() ? text : text + "; affects " + ListInWords(neighbors);
+std::string DowntimeInWords(const v1::Plan& plan) {
+  if (!HasDowntime(plan)) return plan.companions().empty() ? "none" : "none for search";
+  return std::string("search is unavailable while ") +
+         (plan.members_size() == 1               ? "the node restarts"
+          : plan.strategy() == v1::STRATEGY_FULL ? "the nodes restart"
+                                                 : "the only cluster manager restarts");
 }
 
-void AppendWhatChanges(Lines& out, const v1::Plan& plan, const std::vector<std::string>& neighbors,
-                       const View& view) {
+std::string DashboardsInWords(const v1::Plan& plan) {
+  const auto is_dashboards = [](const v1::PlannedMember& one) {
+    return one.to_image().find("dashboard") != std::string::npos;
+  };
+  if (std::ranges::none_of(plan.companions(), is_dashboards)) return "";
+  if (!plan.undoes().empty())
+    return plan.tier() == 3 ? "is stopped until the snapshot is restored"
+                            : "restarts after the nodes";
+  const auto major = [](const std::string& version) {
+    return version.substr(0, version.find('.'));
+  };
+  const bool turns_red =
+      !plan.members().empty() && major(plan.from_version()) != major(plan.to_version());
+  return (turns_red ? "does not work from the first " + major(plan.to_version()) +
+                          ".x node until it is upgraded after the last one"
+                    : std::string("is unavailable while it restarts")) +
+         ", and may migrate its saved objects to a new index";
+}
+
+void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
   const auto row = [&](const std::string& label, const std::string& value,
                        Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
   view.in_fleet ? row("Nodes", OrderOfNodes(plan)) : row("Services", OrderOfServices(plan));
@@ -134,8 +153,8 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const std::vector<std::
         RestoreInWords(plan) + (view.in_fleet ? "" : "; the current data is kept aside"));
     row("Data", plan.loss(), Tone::kWarn);
   }
-  view.in_fleet ? row("Impact", ImpactInWords(plan))
-                : row("Downtime", DowntimeInWords(plan, neighbors));
+  view.in_fleet ? row("Impact", ImpactInWords(plan)) : row("Downtime", DowntimeInWords(plan));
+  row("Dashboards", DashboardsInWords(plan));
   if (plan.backup_only())
     row("", "about " + Brief(ToMillis(plan.expected())) +
                 "; only snapshots need none: drover snapshot setup " + plan.cluster());
@@ -161,8 +180,7 @@ void AppendPlanRow(Lines& out, const std::string& label, const std::string& valu
   }
 }
 
-Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neighbors,
-                      const View& given) {
+Lines RenderShortPlan(const v1::Plan& plan, const View& given) {
   const View view = WithServiceNames(given, plan.members());
   Lines out{Line(PlanTitle(plan), Tone::kBold), Line()};
   const auto row = [&](const std::string& label, const std::string& value,
@@ -170,10 +188,11 @@ Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neig
   AppendHops(out, plan, view);
   std::vector<std::string> notes(plan.target_notes().begin(), plan.target_notes().end());
   if (plan.undoes().empty()) row("Target", Joined(std::exchange(notes, {}), "; "));
-  if (!IsBlocked(plan)) AppendWhatChanges(out, plan, neighbors, view);
+  if (!IsBlocked(plan)) AppendWhatChanges(out, plan, view);
   for (const std::string& note : notes) row("Note", note);
   Checks checks;
   for (const v1::CheckResult& check : plan.checks()) {
+    if (check.runs_later()) continue;
     const bool repeats_loss =
         check.verdict() == v1::VERDICT_WARN && check.evidence() == plan.loss();
     if (!repeats_loss || IsBlocked(plan)) *checks.Add() = check;
@@ -186,6 +205,12 @@ Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neig
     // What follows an empty line is a script, which is printed as it is.
     if (check.verdict() != v1::VERDICT_WARN || check.remedy().find("\n\n") != std::string::npos) {
       *others.Add() = check;
+    } else if (!check.problems().empty()) {
+      for (const v1::CheckProblem& problem : check.problems()) {
+        warnings.push_back(check);
+        warnings.back().set_evidence(problem.evidence());
+        warnings.back().set_remedy(problem.remedy());
+      }
     } else if (same == warnings.end() || check.remedy().empty()) {
       warnings.push_back(check);
     } else {

@@ -10,9 +10,7 @@
 
 namespace drover::cli {
 
-// `neighbors` are the running services of the nodes' projects, other than the nodes.
-Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neighbors,
-                      const View& view);
+Lines RenderShortPlan(const v1::Plan& plan, const View& given);
 
 // A label with its value, which is wrapped in its column. Nothing for an empty value.
 void AppendPlanRow(Lines& out, const std::string& label, const std::string& value, Tone tone,
