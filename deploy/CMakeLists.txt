@@ -28,7 +28,7 @@ drover_install_manual(drover COMPONENT archive)
 
 install(FILES config/agent.yaml config/controller.yaml config/web.yaml DESTINATION share/drover/config COMPONENT archive)
 install(SCRIPT packaging/InstallServices.cmake COMPONENT archive)
-drover_install(cli FILES systemd/drover-patch@.timer DESTINATION lib/systemd/system)
+drover_install(cli FILES systemd/drover-patch@.timer systemd/drover-patch-cluster@.timer DESTINATION lib/systemd/system)
 drover_install(cli FILES ${generated}/drover.bash DESTINATION share/bash-completion/completions RENAME drover)
 drover_install(cli FILES ${generated}/drover.fish DESTINATION share/fish/vendor_completions.d)
 drover_install(cli FILES ${generated}/_drover DESTINATION share/zsh/site-functions)

@@ -2,6 +2,7 @@
 
 #include <re2/re2.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <thread>
@@ -72,7 +73,48 @@ class TagReader {
     return interrupted ? FailedPrecondition(Message(status)) : status;
   }
 
+  // Of the manifest that Read has found.
+  StatusOr<Time> ReadBuildTime() {
+    if (document_.contains("manifests")) {
+      // All platforms of a release are built together. Attestations have none.
+      const nlohmann::json all = document_["manifests"];
+      const auto linux_image = std::find_if(all.begin(), all.end(), [](const nlohmann::json& one) {
+        return one.contains("platform") && TextField(one["platform"], "os") == "linux";
+      });
+      if (linux_image == all.end()) return Failure("has no image for Linux");
+      DROVER_RETURN_IF_ERROR(ReadByDigest("manifests", TextField(*linux_image, "digest")));
+    }
+    DROVER_RETURN_IF_ERROR(ReadByDigest("blobs", TextField(document_["config"], "digest")));
+    const std::optional<Time> created = ParseTime(TextField(document_, "created"));
+    if (!created) return Failure("has an image without a build time");
+    return *created;
+  }
+
  private:
+  Status ReadByDigest(const std::string& kind, const std::string& digest) {
+    constexpr int kMostRedirects = 3;
+    if (!RE2::FullMatch(digest, R"(\w+:[[:xdigit:]]+)"))
+      return Failure("answered without a digest");
+    RegistryRequest request{.url = url_,
+                            .verify = !query_.endpoint.insecure,
+                            .authorization = authorization_,
+                            .accept = kManifestTypes};
+    const std::string& origin = query_.endpoint.mirror_of;
+    request.url.target = query_.endpoint.api_path + "/" + query_.path + "/" + kind + "/" + digest +
+                         (origin.empty() ? "" : "?ns=" + UrlWord(origin));
+    for (int redirects = 0;; ++redirects) {
+      DROVER_ASSIGN_OR_RETURN(const RegistryResponse response, Send(request));
+      document_ = nlohmann::json::parse(response.body, nullptr, false);
+      if (response.status == 200 && document_.is_object()) return OkStatus();
+      const auto next = request.url.Resolve(FindInHeader(response, "location", "(.*)"));
+      if (response.status / 100 != 3 || !next || (url_.tls && !next->tls) ||
+          redirects == kMostRedirects)
+        return Failure("answered " + std::to_string(response.status) + " for " + digest);
+      if (next->host != url_.host) request.authorization.clear();
+      request.url = *next;
+    }
+  }
+
   [[nodiscard]] Status Failure(const std::string& what) const {
     return FailedPrecondition(url_.host + "/" + query_.path + " " + what);
   }
@@ -180,6 +222,7 @@ class TagReader {
     const auto body = nlohmann::json::parse(response.body, nullptr, false);
     if (wants_manifest_) {
       done_ = true;
+      document_ = body;
       return body.contains("schemaVersion") ? OkStatus() : Failure("answered without a manifest");
     }
     if (!body.contains("tags") || !(body["tags"].is_array() || body["tags"].is_null()))
@@ -202,6 +245,7 @@ class TagReader {
   std::optional<RegistryLogin> login_;
   std::string authorization_, last_;
   std::vector<std::string> tags_;
+  nlohmann::json document_;  // the last manifest or configuration
   bool answered_ = false, just_authorized_ = false, done_ = false;
 };
 
@@ -213,6 +257,12 @@ StatusOr<std::vector<std::string>> ListRegistryTags(const TagQuery& query) {
 
 Status FindRegistryTag(const TagQuery& query, const std::string& tag) {
   return TagReader(query, tag).Read().status();
+}
+
+StatusOr<Time> ReadBuildTime(const TagQuery& query, const std::string& tag) {
+  TagReader reader(query, tag);
+  DROVER_RETURN_IF_ERROR(reader.Read().status());
+  return reader.ReadBuildTime();
 }
 
 }  // namespace drover::agent

@@ -10,6 +10,7 @@
 #include "agent/docker/engine.h"
 #include "agent/registry/registry_http.h"
 #include "common/base/status.h"
+#include "common/base/time.h"
 
 namespace drover::agent {
 
@@ -36,6 +37,10 @@ StatusOr<std::vector<std::string>> ListRegistryTags(const TagQuery& query);
 
 // Asks for the manifest of one tag. NOT_FOUND if the registry says that there is none.
 Status FindRegistryTag(const TagQuery& query, const std::string& tag);
+
+// When the image with this tag was built, by its configuration. The registry may redirect that
+// request to its storage, which gets no credentials.
+StatusOr<Time> ReadBuildTime(const TagQuery& query, const std::string& tag);
 
 }  // namespace drover::agent
 

@@ -187,6 +187,36 @@ class TargetLookup {
     }
   }
 
+  // Waiting for a release is no fault, so it does not count as held back. The owner has chosen the
+  // images that are only on the hosts.
+  rollout::ReleaseChoice ChooseOldEnough(std::vector<rollout::Version> candidates,
+                                         const std::string& pattern, const fleet::ImageTags& tags) {
+    rollout::ReleaseChoice choice =
+        rollout::ChooseRelease(candidates, running_, request_, spec_, world_);
+    while (choice.version && request_.min_release_age > Millis(0) && tags.no_registry.empty()) {
+      const rollout::Version version = *choice.version;
+      const std::string image = FillVersion(WithRevision(pattern, version), version.ToString());
+      const StatusOr<Millis> age = AwaitAgent<Millis>([&](const auto& done) {
+        agents_.ReadImageAge(running_.member->host, image, kListTagsTimeout, done);
+      });
+      if (!age.ok()) {
+        return {std::nullopt,
+                "its age is unknown: " + Message(age.status()) +
+                    "; to install it anyway, omit --min-release-age",
+                version};
+      }
+      if (*age >= request_.min_release_age) break;
+      const auto left = std::chrono::ceil<std::chrono::hours>(request_.min_release_age - *age);
+      request_.target_notes.push_back(version.ToString() +
+                                      " is younger than --min-release-age for another " +
+                                      std::to_string(left.count()) + " h");
+      std::erase(candidates, version);
+      choice = rollout::ChooseRelease(candidates, running_, request_, spec_, world_);
+      choice = {choice.version, "", std::nullopt};  // the release that it waits for replaces those
+    }
+    return choice;
+  }
+
   StatusOr<ExactTarget> FromRange() {
     const std::string range = request_.to_version;
     const std::string pattern = request_.image.empty() ? RunningPattern() : request_.image;
@@ -219,8 +249,7 @@ class TargetLookup {
       running_.missing_images =
           FindMissingImages(agents_, spec_, running_.opensearch, available, *cache_);
     const rollout::Rejections rejected = KeepRejectionsIn(range);
-    const rollout::ReleaseChoice choice =
-        rollout::ChooseRelease(candidates, running_, request_, spec_, world_);
+    const rollout::ReleaseChoice choice = ChooseOldEnough(candidates, pattern, tags);
     request_.target_notes.push_back("--to " + range + ": " +
                                     (choice.version
                                          ? choice.version->ToString() + " is the newest allowed"

@@ -135,6 +135,11 @@ class Agents {
                         const std::function<void(StatusOr<ImageTags>)>& done) {
     done(Unimplemented("these agents list no tags"));
   }
+  // The time since `image` was built, by its registry.
+  virtual void ReadImageAge(const std::string& /*host*/, const std::string& /*image*/,
+                            Millis /*timeout*/, const std::function<void(StatusOr<Millis>)>& done) {
+    done(Unimplemented("these agents read no registry"));
+  }
 
   // A trial start outside of a rollout. `done` is called as by InspectProject.
   virtual void TryStart(const std::string& /*host*/, const std::string& /*project*/,

@@ -5,7 +5,7 @@ if(DEFINED ENV{DROVER_ARCHIVE_PREFIX})
   set(prefix $ENV{DROVER_ARCHIVE_PREFIX})
 endif()
 
-foreach(name agent controller web patch@)
+foreach(name agent controller web patch@ patch-cluster@)
   set(unit drover-${name}.service)
   set(source "${CMAKE_CURRENT_LIST_DIR}/../systemd/${unit}")
   # This sets the mode, and lists the file in the install manifest.

@@ -24,7 +24,7 @@ add_dependencies(drover_package_files drover_help_files)
 drover_package(archive FILES ${generated}/NOTICES DESTINATION share/doc/drover)
 drover_package(archive DIRECTORY ${generated}/runtime DESTINATION lib/drover USE_SOURCE_PERMISSIONS)
 drover_package(archive DIRECTORY container DESTINATION share/drover)
-drover_package(cli FILES systemd/drover-patch@.service DESTINATION lib/systemd/system)
+drover_package(cli FILES systemd/drover-patch@.service systemd/drover-patch-cluster@.service DESTINATION lib/systemd/system)
 drover_package(cli FILES ${generated}/_drover DESTINATION share/zsh/vendor-completions) # Debian's directory
 
 foreach(component cli agent controller web)

@@ -42,6 +42,12 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
       return InvalidArgument("the minimum healthy time must be between 0s and 168h");
     plan.min_healthy_time = ToMillis(time);
   }
+  constexpr std::chrono::days kLongestReleaseAge{3650};
+  if (const auto& age = request.min_release_age();
+      age.seconds() < 0 || age.nanos() < 0 ||
+      std::chrono::seconds(age.seconds()) > kLongestReleaseAge)
+    return InvalidArgument("the minimum release age must be between 0s and 3650d");
+  plan.min_release_age = ToMillis(request.min_release_age());
   plan.waivers = WaiversOf(request, caller.name);
   if (!request.own_backup().empty()) {
     plan.own_backup =
@@ -99,6 +105,8 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
   request->set_backup_only(asked.backup_only);
   request->set_unattended(asked.unattended);
   if (asked.min_healthy_time) ToProto(*asked.min_healthy_time, request->mutable_min_healthy_time());
+  if (asked.min_release_age > Millis(0))
+    ToProto(asked.min_release_age, request->mutable_min_release_age());
   add_waivers(request);
   if (asked.own_backup) {
     request->set_own_backup(asked.own_backup->name);

@@ -54,6 +54,8 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
     request.mutable_min_healthy_time()->set_nanos(
         static_cast<int32_t>(time->count() % 1000 * 1'000'000));
   }
+  if (const std::optional<Millis> age = ParseDuration(args.min_release_age))
+    request.mutable_min_release_age()->set_seconds(age->count() / 1000);
   request.set_to_version(args.to);
   request.set_image(args.image);
   request.set_adopt(args.adopt);
@@ -130,6 +132,7 @@ std::string UpgradeCommand(const PlanArgs& args) {
   if (args.leave_failed) command += " --leave-failed";
   if (args.unattended) command += " --unattended";
   if (!args.min_healthy_time.empty()) command += " --min-healthy-time " + args.min_healthy_time;
+  if (!args.min_release_age.empty()) command += " --min-release-age " + args.min_release_age;
   if (args.accept_downtime) command += " --accept-downtime";
   const WaiveArgs& waive = args.waive;
   for (const std::string& check : waive.checks) command += " --waive " + check;
@@ -225,6 +228,13 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
       "--from-files", args.from_files,
       "Roll out the images that the Compose files name, and edit no file. --to is then needed "
       "only if the tag is not a version");
+  sub->add_option(
+         "--min-release-age", args.min_release_age,
+         "Let a range such as --to patch skip images that were built less than this long ago")
+      ->type_name("DURATION")
+      ->check([](const std::string& text) {
+        return ParseDuration(text) ? std::string() : "expected a duration such as 12h or 3d";
+      });
   sub->add_option("--via", args.via, "Intermediate version to upgrade to first; can be repeated")
       ->type_name("VERSION")
       ->Repeatable();

@@ -46,6 +46,7 @@ struct PlanArgs {
   bool move_data = false;
   bool unattended = false;
   bool offline = false;          // with `unattended`: the images on the hosts are all that there is
+  std::string min_release_age;   // as typed
   std::string min_healthy_time;  // as typed; empty: the cluster's rule
   WaiveArgs waive;               // its reason serves the two below as well
   std::string own_backup;

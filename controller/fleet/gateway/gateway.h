@@ -101,6 +101,8 @@ class Gateway final : public Agents,
                       std::function<void(StatusOr<rollout::ProjectView>)> done) override;
   void ListTags(const std::string& host, const std::string& image, bool host_only, Millis timeout,
                 const std::function<void(StatusOr<ImageTags>)>& done) override;
+  void ReadImageAge(const std::string& host, const std::string& image, Millis timeout,
+                    const std::function<void(StatusOr<Millis>)>& done) override;
   void TryStart(const std::string& host, const std::string& project,
                 const rollout::TrialStart& trial,
                 const std::function<void(StatusOr<rollout::OperationEnd>)>& done) override;

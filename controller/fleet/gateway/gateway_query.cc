@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/rpc/limits.h"
+#include "common/rpc/proto_time.h"
 #include "controller/fleet/comparison.h"
 #include "controller/fleet/convert.h"
 #include "controller/fleet/convert_start.h"
@@ -175,6 +176,19 @@ void Gateway::ListTags(const std::string& host, const std::string& image, bool h
                    listed.no_registry(),
                    listed.incomplete(),
                    listed.has_patches()});
+  });
+}
+
+void Gateway::ReadImageAge(const std::string& host, const std::string& image, Millis timeout,
+                           const std::function<void(StatusOr<Millis>)>& done) {
+  agent::v1::Query query;
+  query.mutable_list_tags()->set_image(image);
+  query.mutable_list_tags()->set_age_only(true);
+  Ask(host, std::move(query), timeout, [host, done](StatusOr<agent::v1::QueryResult> result) {
+    if (!result.ok()) return done(result.status());
+    if (!result->image_tags().has_age())
+      return done(Unimplemented("the agent of " + host + " is too old"));
+    done(ToMillis(result->image_tags().age()));
   });
 }
 

@@ -62,13 +62,14 @@ def remove(repository: str) -> None:
     shutil.rmtree(STORAGE / "docker/registry/v2/repositories" / repository, ignore_errors=True)
 
 
-def tag(existing: str, repository: str, fresh: str, variable=None, entrypoint=None, source=SOURCE) -> None:
-    """Gives the image SOURCE:EXISTING a second name, REPOSITORY:FRESH; with a variable (NAME=VALUE) or an entry point an
-    image that differs in that."""
+def tag(existing: str, repository: str, fresh: str, variable=None, entrypoint=None, source=SOURCE, built_at=None) -> None:
+    """Gives the image SOURCE:EXISTING a second name, REPOSITORY:FRESH; with a variable (NAME=VALUE), an entry point or a
+    build time an image that differs in that."""
     manifest = json.loads(_call("GET", f"{source}/manifests/{existing}", None, MANIFEST))
     text = _call("GET", f"{source}/blobs/{manifest['config']['digest']}", None)
-    if variable or entrypoint:
+    if variable or entrypoint or built_at:
         config = json.loads(text)
+        config["created"] = built_at.isoformat() if built_at else config["created"]
         config["config"].setdefault("Env", []).extend([variable] if variable else [])
         config["config"]["Entrypoint"] = entrypoint or config["config"]["Entrypoint"]
         text = json.dumps(config).encode()

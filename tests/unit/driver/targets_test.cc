@@ -23,6 +23,10 @@ class TagHosts final : public SilentHosts {
     if (image.starts_with("r/dashboards:")) return done(dashboards);
     done(on_host.contains(host) ? fleet::ImageTags{on_host[host], "it is down"} : registry);
   }
+  void ReadImageAge(const std::string&, const std::string& image, Millis,
+                    const std::function<void(StatusOr<Millis>)>& done) override {
+    done(ages.contains(image) ? StatusOr<Millis>(ages[image]) : Unavailable("no route"));
+  }
   void InspectProject(const std::string&, const std::string&,
                       const fleet::ProjectQuestion& question, Millis,
                       std::function<void(StatusOr<rollout::ProjectView>)> done) override {
@@ -46,6 +50,7 @@ class TagHosts final : public SilentHosts {
   fleet::ImageTags dashboards{{"2.17.1", "2.19.4", "3.2.0"}, ""};
   std::map<std::string, std::vector<std::string>> on_host;
   std::map<std::string, std::string> contents;  // image → OpenSearch version
+  std::map<std::string, Millis> ages;
   std::vector<std::string> asked, paths;
 };
 
@@ -356,6 +361,17 @@ TEST_F(TargetsTest, ARangeStaysWithinAVendorsMajorVersionAndGraylog4Within1) {
   EXPECT_EQ(result_.lookup.held_back, "5.0.0");
   Run("1.3.2", "r/opensearch:1.3.2", "graylog/graylog:4.3");
   EXPECT_EQ(To("latest"), "1.3.20");
+}
+
+TEST_F(TargetsTest, ARangeWaitsForAYoungReleaseAndHoldsBackOneOfUnknownAge) {
+  using std::chrono::days;
+  request_.min_release_age = days(3);
+  EXPECT_EQ(To("2.19"), "nothing");
+  hosts_.ages = {{"r/opensearch:2.19.10", days(1)}, {"r/opensearch:2.19.4", days(3)}};
+  EXPECT_EQ(To("2.19"), "2.19.4");
+  EXPECT_EQ(To("2.19.10"), "2.19.10");
+  hosts_.ages["r/opensearch:2.19.4"] = days(2);
+  EXPECT_EQ(To("2.19"), "nothing");
 }
 
 }  // namespace

@@ -292,5 +292,29 @@ TEST_F(TagSearchTest, WithoutAListTheEngineIsAsked) {
   EXPECT_FALSE(SearchTags(search_).value().has_patches);
 }
 
+TEST(BuildTimeTest, FollowsTheIndexAndGivesTheStorageNoCredentials) {
+  std::deque<RegistryResponse> replies = {
+      Challenge(),
+      Token(),
+      {200,
+       {},
+       R"({"schemaVersion":2,"manifests":[{"digest":"sha256:0a","platform":{"os":"unknown"}},
+                   {"digest":"sha256:0b","platform":{"os":"linux"}}]})"},
+      {200, {}, R"({"config":{"digest":"sha256:0c"}})"},
+      {307, {{"location", "https://storage.test/blob"}}},
+      {200, {}, R"({"created":"2026-01-02T03:04:05.123456789Z"})"}};
+  std::vector<std::string> sent;
+  const auto send = [&](const RegistryRequest& request) -> StatusOr<RegistryResponse> {
+    sent.push_back(request.url.host + request.url.target + " " + request.authorization);
+    return replies.at(sent.size() - 1);
+  };
+  const auto built_at =
+      ReadBuildTime({{"r.test"}, "a/b", Soon(), [] { return RegistryLogin(); }, send}, "1");
+  EXPECT_EQ(FormatTime(built_at.value()), "2026-01-02T03:04:05.123Z");
+  EXPECT_THAT(std::vector(sent.begin() + 3, sent.end()),
+              ElementsAre("r.test/v2/a/b/manifests/sha256:0b Bearer t1",
+                          "r.test/v2/a/b/blobs/sha256:0c Bearer t1", "storage.test/blob "));
+}
+
 }  // namespace
 }  // namespace drover::agent
