@@ -20,8 +20,7 @@ Status Download::Fetch(const std::string& data_directory, uint64_t bytes) {
   DROVER_ASSIGN_OR_RETURN(directory_, MakeFolderIn(parent_, kDownloadName, data_directory));
   const std::string top = directory_.ProcPath(), node = "/nodes/" + place_.service;
   Emit("say", "Downloading and verifying the data of " + place_.service + "…");
-  DROVER_RETURN_IF_ERROR(task_.repository.Run(
-      {"restore", place_.name, "--quiet", "--no-lock", "--target=.", "--include=" + node}, top));
+  DROVER_RETURN_IF_ERROR(task_.repository.Restore(place_.name, "--include=" + node, top));
   const ColdCopies copies(top + "/copies");
   fs::create_directories(fs::path(copies.PathOf(place_)).parent_path());
   fs::rename(top + node, copies.PathOf(place_));

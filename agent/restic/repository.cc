@@ -6,11 +6,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <re2/re2.h>
 #include <algorithm>
 #include <array>
 #include <csignal>
 #include <set>
+#include <thread>
 
+#include "agent/restic/task.h"
 #include "agent/volumes/descriptor.h"
 #include "common/base/words.h"
 
@@ -23,6 +26,7 @@ constexpr size_t kQuotedLines = 4, kLongestQuote = 400, kShortId = 8;
 // restic itself retries for up to 15 minutes, and ssh can wait forever.
 constexpr Millis kAnswerLimit{180'000};
 constexpr Millis kTimeToUnlock{10'000};
+constexpr Millis kLockWait = std::chrono::minutes(10), kLockPoll{3000};
 
 std::vector<char*> WordPointers(std::vector<std::string>& words) {
   std::vector<char*> pointers(words.size() + 1);
@@ -91,8 +95,8 @@ std::string TagValue(const json& snapshot, const std::string& prefix) {
 
 }  // namespace
 
-Status Repository::Run(std::vector<std::string> arguments, const std::string& directory,
-                       const OnMessage& on_message) const {
+Status Repository::RunOnce(std::vector<std::string> arguments, const std::string& directory,
+                           const OnMessage& on_message) const {
   const std::string command = arguments.front();
   arguments.insert(arguments.begin(), {program_, "--json"});
   std::array<int, 2> ends{};
@@ -100,13 +104,20 @@ Status Repository::Run(std::vector<std::string> arguments, const std::string& di
   const Descriptor output(ends[0]), input(ends[1]);
   // restic keeps the pipe readable itself, so that its last words do not raise SIGPIPE.
   ::fcntl(output.get(), F_SETFD, 0);
-  const pid_t pid = StartRestic(arguments, variables_, directory, input.get());
+  std::map<std::string, std::string> variables = variables_;
+  // From 0.17, other commands would see only the snapshots of that host.
+  if (command != "backup") variables.erase("RESTIC_HOST");
+  const pid_t pid = StartRestic(arguments, variables, directory, input.get());
   if (pid < 0) return FileFailure(program_, "started");
   std::vector<std::string> said;  // the first lines, and the last
   const auto on_line = [&](std::string line) {
     const json message = json::parse(line, nullptr, /*allow_exceptions=*/false);
     if (message.contains("message")) {
       line = message.at("message");
+    } else if (message.contains("item") && message.contains("error")) {
+      // 0.14 names a file that it cannot read, but not the cause.
+      const std::string cause = message.value("error", json::object()).value("message", "");
+      line = "cannot read " + message.value("item", "") + (cause.empty() ? "" : ": " + cause);
     } else if (message.is_structured() && !message.contains("error")) {
       if (on_message) on_message(message);
       return;
@@ -117,15 +128,63 @@ Status Repository::Run(std::vector<std::string> arguments, const std::string& di
     if (said.size() == kQuotedLines) said.pop_back();
     said.push_back(line.substr(0, line.find(' ', kLongestQuote)));
   };
-  const bool is_transfer = command == "backup" || command == "restore";
+  const bool is_transfer = command == "backup" || command == "restore" || command == "check";
   const std::optional<Millis> limit = is_transfer ? transfer_limit_ : kAnswerLimit;
   const std::optional<int> status = ReadUntilExit(pid, output.get(), limit, on_line);
   if (status == 0) return OkStatus();
+  // restic saves the snapshot all the same.
+  constexpr int kSomeFilesUnread = 3;
+  const bool is_incomplete = command == "backup" && status && WIFEXITED(*status) &&
+                             WEXITSTATUS(*status) == kSomeFilesUnread;
   said.insert(said.begin(),
               "restic " + command +
                   (status ? DescribeExit(*status)
                           : " did not finish within " + FormatDuration(limit.value_or(Millis()))));
-  return Unavailable(Joined(said, "\n  "));
+  return is_incomplete ? DataLoss(Joined(said, "\n  ")) : Unavailable(Joined(said, "\n  "));
+}
+
+Status Repository::Run(std::vector<std::string> arguments, const std::string& directory,
+                       const OnMessage& on_message) const {
+  const auto until =
+      std::chrono::steady_clock::now() + std::min(kLockWait, transfer_limit_.value_or(kLockWait));
+  for (int tries = 0;; ++tries) {
+    Status status = RunOnce(arguments, directory, on_message);
+    // Before 0.17, that has no exit code of its own.
+    if (Message(status).find("is already locked") == std::string::npos) return status;
+    if (tries > 0 && std::chrono::steady_clock::now() >= until) return status;
+    if (tries == 1)
+      Emit("say", "Another restic command has locked the repository. Waiting for up to " +
+                      FormatDuration(kLockWait) + "…");
+    if (tries > 0) std::this_thread::sleep_for(kLockPoll);
+    RunOnce({"unlock"}, "/", nullptr).IgnoreError();  // only removes stale locks
+  }
+}
+
+Status Repository::Restore(const std::string& id, const std::string& filter,
+                           const std::string& directory) const {
+  std::vector<std::string> arguments = {"restore",   id,           "--quiet",
+                                        "--no-lock", "--target=.", filter};
+  // From 0.17.1, it removes the attributes that the snapshot lacks, which SELinux denies for its
+  // labels. Only from 0.18 can it leave them alone.
+  int major = 0, minor = 0;
+  DROVER_RETURN_IF_ERROR(Run({"version"}, "/", [&](const json& message) {
+    RE2::PartialMatch(message.value("version", ""), R"(^(\d+)\.(\d+))", &major, &minor);
+  }));
+  if (std::pair(major, minor) >= std::pair(0, 18)) arguments.emplace_back("--exclude-xattr=*");
+  Status status = Run(arguments, directory);
+  if (Message(status).find("xattr.") == std::string::npos) return status;
+  return FailedPrecondition(
+      Message(status) +
+      "\nThe backup is not damaged: restic 0.17 cannot restore on a host with "
+      "SELinux. Install restic 0.18 or later");
+}
+
+Status Repository::Check() const {
+  const auto check = [this](const char* lock) {
+    return Run({"check", "--quiet", "--with-cache", "--read-data-subset=100M", lock});
+  };
+  // A lock would fail the backups of other hosts. Without one, a prune can look like damage.
+  return check("--no-lock").ok() ? OkStatus() : check("--no-lock=false");
 }
 
 StatusOr<std::vector<Snapshot>> Repository::List(bool lock) const {

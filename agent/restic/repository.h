@@ -37,12 +37,22 @@ class Repository {
         variables_(std::move(variables)),
         transfer_limit_(transfer_limit) {}
 
-  // Runs `restic --json` in `directory`. It can use the terminal, and ends with this process.
+  // Runs `restic --json` in `directory`. It can use the terminal, and ends with this process. It
+  // removes stale locks, and waits for others.
   [[nodiscard]] Status Run(std::vector<std::string> arguments, const std::string& directory = "/",
                            const OnMessage& on_message = nullptr) const;
 
+  // The same, but fails at a lock.
+  [[nodiscard]] Status RunOnce(std::vector<std::string> arguments,
+                               const std::string& directory = "/",
+                               const OnMessage& on_message = nullptr) const;
   // Newest first. A lock shows that the repository can be written.
   [[nodiscard]] StatusOr<std::vector<Snapshot>> List(bool lock) const;
+  // Restores the paths of a snapshot that `filter`, an option of restic, selects.
+  [[nodiscard]] Status Restore(const std::string& id, const std::string& filter,
+                               const std::string& directory) const;
+  // Finds missing files, and reads a sample of the others.
+  [[nodiscard]] Status Check() const;
 
  private:
   std::string program_;

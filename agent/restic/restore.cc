@@ -2,14 +2,18 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <climits>
 
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/project/compose_cli.h"
 #include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/discovery.h"
+#include "agent/compose/project/service_settings.h"
 #include "agent/docker/image_reference.h"
 #include "agent/restic/download.h"
 #include "agent/restic/restore_plan.h"
+#include "agent/volumes/node_metadata.h"
 #include "common/base/files.h"
 #include "common/base/time_name.h"
 #include "common/base/words.h"
@@ -25,6 +29,11 @@ std::string StateOfData(const std::string& directory) {
   return LookAtTree(directory, /*with_ctime=*/false).value_or(TreeLook()).state;
 }
 
+bool IsThisHost(const std::string& name) {
+  std::array<char, HOST_NAME_MAX + 1> own{};
+  return ::gethostname(own.data(), HOST_NAME_MAX) == 0 && name == own.data();
+}
+
 class Restorer {
  public:
   Restorer(const Task& task, Snapshot snapshot)
@@ -34,12 +43,12 @@ class Restorer {
         compose_(&runner_, EngineSocketPath().value_or(""), task.engine) {}
 
   StatusOr<json> Plan() {
-    DROVER_RETURN_IF_ERROR(WithAdvice(task_.repository.Run(
-        {"restore", snapshot_.id, "--quiet", "--no-lock", "--target=.", "--exclude=/nodes"},
-        task_.scratch)));
+    DROVER_RETURN_IF_ERROR(
+        WithAdvice(task_.repository.Restore(snapshot_.id, "--exclude=/nodes", task_.scratch)));
     DROVER_ASSIGN_OR_RETURN(const std::string text,
                             ReadFile(task_.scratch + "/drover.json", size_t{1} << 30));
     const json about = json::parse(text);
+    DROVER_RETURN_IF_ERROR(CheckComplete(about.at("nodes")));
     const json earlier =
         json::parse(ReadFile(RecordPath()).value_or("{}")).value(snapshot_.id, json::object());
     for (const auto& [directory, state] : earlier.items()) {
@@ -55,6 +64,7 @@ class Restorer {
                   {"was_installed", !earlier.empty()}};
     DescribeWrites(shown);
     DescribeProject(shown);
+    DescribeOtherServices(about, shown);
     return shown;
   }
 
@@ -91,10 +101,31 @@ class Restorer {
   [[nodiscard]] std::string RecordPath() const { return task_.scratch + ".json"; }
 
   [[nodiscard]] Status WithAdvice(const Status& download) const {
-    if (download.ok() || download.code() == StatusCode::kResourceExhausted) return download;
+    if (download.ok() || download.code() == StatusCode::kResourceExhausted ||
+        download.code() == StatusCode::kFailedPrecondition)
+      return download;
     return DataLoss("cannot restore snapshot " + snapshot_.id + ": " + Message(download) +
                     "\nNo data was replaced. Try again; if the backup is damaged, choose another "
                     "from restic snapshots, and add --snapshot ID");
+  }
+
+  // OUT_OF_RANGE for the snapshot of an upload that could not read every file.
+  [[nodiscard]] Status CheckComplete(const json& nodes) const {
+    for (const auto& [service, node] : nodes.items()) {
+      uint64_t files = 0, bytes = 0;
+      DROVER_RETURN_IF_ERROR(WithAdvice(task_.repository.Run(
+          {"ls", "--no-lock", "--recursive", snapshot_.id, "/nodes/" + service + "/data"}, "/",
+          [&](const json& entry) {
+            if (entry.value("type", "") != "file") return;
+            ++files;
+            bytes += entry.value("size", uint64_t{0});
+          })));
+      if (bytes < node.at("bytes") || files < node.value("files", uint64_t{0}))
+        return MakeStatus(
+            StatusCode::kOutOfRange,
+            "snapshot " + snapshot_.id + " is from a failed upload, and lacks files of " + service);
+    }
+    return OkStatus();
   }
 
   StatusOr<ContainerDetail> ContainerOf(const RestoredNode& node) {
@@ -143,13 +174,55 @@ class Restorer {
     shown["exported"] = place.exported;
     const auto original =
         ContainerOfService(engine_, snapshot_.project, plan_.nodes.front().service);
+    shown["replaces_original"] =
+        place.name == snapshot_.project && original.ok() &&
+        HasNodeData(DataOf(plan_.nodes.front()).value_or("/nonexistent")) &&
+        IsThisHost(snapshot_.host) && IsFile(task_.request.at("used_marker"));
+    shown["uses_remote_store"] = std::ranges::any_of(
+        plan_.nodes, [this](const auto& node) { return UsesRemoteStore(node); });
     shown["shares_ports"] = place.name != snapshot_.project && original.ok() &&
                             original->state == "running" && !original->ports.empty();
     for (const std::string& file : DefaultFiles(place.working_dir)) {
       if (std::ranges::count(place.files, file) == 0) shown["unused"].push_back(file);
     }
-    if (plan_.config.services.size() == plan_.nodes.size()) return;
-    std::vector<std::string> up = compose_.UpCommand(place).value_or(std::vector<std::string>());
+  }
+
+  bool UsesRemoteStore(const RestoredNode& node) {
+    static constexpr char kAttribute[] = "node.attr.remote_store";
+    const ResolvedService& config = plan_.config.services[node.service];
+    const auto is_attribute = [](const auto& setting) {
+      return setting.first.starts_with(kAttribute);
+    };
+    for (const auto& file : fs::recursive_directory_iterator(task_.scratch + "/files")) {
+      if (file.path().filename().string().starts_with("opensearch") &&
+          file.path().extension() == ".yml" &&
+          std::ranges::any_of(SettingsOfYamlFile(file.path()), is_attribute))
+        return true;
+    }
+    return std::ranges::any_of(config.environment, is_attribute);
+  }
+
+  void DescribeOtherServices(const json& about, json& shown) {
+    bool needs_up = false;
+    for (const auto& [name, service] : plan_.config.services) {
+      if (about.at("nodes").contains(name)) continue;
+      for (const std::string& one : OmittedMounts(name, service.mounts)) {
+        if (!about.contains("omitted")) shown["omitted"].push_back(one);
+      }
+      const auto container = ContainerOfService(engine_, plan_.place.name, name);
+      const bool runs = container.ok() && container->state == "running";
+      const bool is_outdated =
+          runs && !service.built && !SameImage(container->image, service.image);
+      if (is_outdated)
+        shown["outdated"].push_back(name + " runs " + container->image +
+                                    ", but the restored files name " + service.image);
+      needs_up = needs_up || !runs || is_outdated;
+    }
+    // It also knows the directories, which this host may lack.
+    if (about.contains("omitted")) shown["omitted"] = about.at("omitted");
+    if (!needs_up) return;
+    std::vector<std::string> up =
+        compose_.UpCommand(plan_.place).value_or(std::vector<std::string>());
     up.erase(std::ranges::find(up, "--no-deps"), up.end());
     shown["up"] = up;
   }
@@ -281,17 +354,30 @@ class Restorer {
 
 StatusOr<json> Restore(const Task& task) {
   DROVER_RETURN_IF_ERROR(task.engine->Info().status());
-  DROVER_ASSIGN_OR_RETURN(const std::vector<Snapshot> all, task.repository.List(/*lock=*/false));
-  DROVER_ASSIGN_OR_RETURN(
-      const Snapshot snapshot,
-      ChooseSnapshot(all, task.request.at("snapshot"),
-                     DefaultPlace(task.request.at("directory"), InheritedEnvironment()).name));
-  Restorer restorer(task, snapshot);
-  DROVER_ASSIGN_OR_RETURN(json plan, restorer.Plan());
-  if (!task.request.contains("confirmed")) return plan;
-  if (task.request.at("confirmed") == plan) return restorer.Run();
-  return FailedPrecondition(
-      "the project has changed since the plan was shown; run the command again");
+  DROVER_ASSIGN_OR_RETURN(std::vector<Snapshot> all, task.repository.List(/*lock=*/false));
+  const std::string id = task.request.at("snapshot");
+  const std::string project =
+      DefaultPlace(task.request.at("directory"), InheritedEnvironment()).name;
+  for (;;) {
+    DROVER_ASSIGN_OR_RETURN(const Snapshot snapshot, ChooseSnapshot(all, id, project));
+    Restorer restorer(task, snapshot);
+    StatusOr<json> plan = restorer.Plan();
+    if (plan.ok() && task.request.contains("confirmed")) {
+      if (task.request.at("confirmed") == *plan) return restorer.Run();
+      return FailedPrecondition(
+          "the project has changed since the plan was shown; run the command again");
+    }
+    std::erase_if(all, [&snapshot](const Snapshot& one) {
+      return one.id == snapshot.id || one.project != snapshot.project ||
+             one.cluster_uuid != snapshot.cluster_uuid;
+    });
+    if (plan.status().code() != StatusCode::kOutOfRange || all.empty() ||
+        !(id.empty() || id == "latest"))
+      return plan;
+    Emit("warning", Message(plan.status()) + "; it is skipped");
+    fs::remove_all(task.scratch);
+    fs::create_directories(task.scratch);
+  }
 }
 
 }  // namespace drover::agent::restic

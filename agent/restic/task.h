@@ -30,6 +30,13 @@ void Emit(const std::string& kind, const nlohmann::json& value);
 // Copies a file or a symbolic link with its owner and mode, or creates such a directory.
 Status CopyOwned(const fs::path& from, const fs::path& to);
 
+// Whether the mount is of the host itself, such as its time zone or a socket.
+bool IsSystemMount(const ContainerMount& mount);
+// The volumes and directories of a service other than a node, which no backup has: "volume
+// shop_redis of redis".
+std::vector<std::string> OmittedMounts(const std::string& service,
+                                       const std::vector<ContainerMount>& mounts);
+
 StatusOr<nlohmann::json> Upload(const Task& task);
 // Only describes it, unless the request has that description as `confirmed`.
 StatusOr<nlohmann::json> Restore(const Task& task);

@@ -1,6 +1,7 @@
 // Uploads the volume backups of one stop, with their project, as one snapshot.
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <set>
 
 #include "agent/compose/containers/stopped_folder.h"
@@ -9,6 +10,7 @@
 #include "agent/restic/task.h"
 #include "agent/volumes/descriptor.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent::restic {
 namespace {
@@ -73,16 +75,24 @@ class Uploader {
       Emit("warning",
            password_file_ +
                " is not in the backup, and is lost with this host: keep a copy elsewhere");
+    std::vector<std::string> omitted;
     for (const auto& [service, mounts] : project_.mounts) {
       for (const ContainerMount& mount : mounts) DROVER_RETURN_IF_ERROR(AddMount(service, mount));
+      if (!nodes_.contains(service))
+        std::ranges::copy(OmittedMounts(service, mounts), std::back_inserter(omitted));
     }
+    if (!omitted.empty()) Emit("say", "Not in the backup: " + ListInWords(omitted) + ".");
     for (const auto& [path, text] : project_.texts) {
       fs::create_directories(Staged(path).parent_path());
       if (IsFile(path)) DROVER_RETURN_IF_ERROR(CopyOwned(fs::canonical(path), Staged(path)));
       DROVER_RETURN_IF_ERROR(WriteFileAtomically(Staged(path), text, 0600));
     }
     fs::copy(copies_.front().path + "/project.json", task_.scratch);
-    const json about = {{"format", 1}, {"backup", backup_}, {"nodes", nodes_}, {"mounts", mounts_}};
+    const json about = {{"format", 1},
+                        {"backup", backup_},
+                        {"nodes", nodes_},
+                        {"mounts", mounts_},
+                        {"omitted", omitted}};
     return WriteFileAtomically(task_.scratch + "/drover.json", about.dump(2), 0600);
   }
 
@@ -104,15 +114,13 @@ class Uploader {
       if (message.contains("snapshot_id")) summary = message;
       if (message.contains("bytes_done")) Emit("progress", message.at("bytes_done"));
     });
-    if (!sent.ok())
+    if (sent.code() == StatusCode::kUnavailable)
       sent = Unavailable(Message(sent) + "\nThe repository may be full or unreachable.");
     for (const ColdCopies::Copy& copy : copies_) sent.Update(CheckUnchanged(copy));
     if (summary.is_null()) return sent.ok() ? Internal("restic reported no snapshot") : sent;
     if (sent.ok()) return summary;
-    // restic also saves a snapshot of which it could not read every file.
-    const std::string id = summary.at("snapshot_id");
-    if (!task_.repository.Run({"forget", id}).ok())
-      Emit("warning", "snapshot " + id + " is incomplete; remove it with restic forget");
+    // A lock or an append-only repository may prevent this. A restore then skips that snapshot.
+    task_.repository.RunOnce({"forget", summary.at("snapshot_id")}).IgnoreError();
     return sent;
   }
 
@@ -139,6 +147,7 @@ class Uploader {
                           ", and a restore needs it: keep a copy with docker save");
     nodes_[service] = {{"data_path", node.at("data_path")},
                        {"bytes", copy.sum.bytes},
+                       {"files", copy.sum.files},
                        {"image", saved.container.image},
                        {"image_id", saved.container.image_id},
                        {"digests", saved.image_sources}};
@@ -186,9 +195,7 @@ class Uploader {
   Status AddMount(const std::string& service, const ContainerMount& mount) {
     const bool is_node = nodes_.contains(service);
     const auto is_below = [&mount](const std::string& top) { return LiesUnder(mount.source, top); };
-    if (is_node ? mount.type == "tmpfs" || mount.source == "/" ||
-                      std::ranges::any_of(kSystemPaths, is_below) ||
-                      nodes_[service].at("data_path") == mount.destination
+    if (is_node ? IsSystemMount(mount) || nodes_[service].at("data_path") == mount.destination
                 : !IsFile(mount.source) || !is_below(project_.place.working_dir))
       return OkStatus();
     const std::string omitted =
@@ -219,11 +226,40 @@ class Uploader {
   std::set<std::string> targets_ = {"drover.json", "project.json", "files"};
 };
 
+// restic does not send again what its index lists, so a lost file also spoils later snapshots.
+Status CheckAfterUpload(const Task& task) {
+  const Status checked = task.repository.Check();
+  if (checked.ok()) return OkStatus();
+  return DataLoss(Message(checked) +
+                  "\nIf the repository is damaged, this backup may not restore either. Use a new "
+                  "repository, or repair this one: see docs/reference/backups.md");
+}
+
 }  // namespace
+
+bool IsSystemMount(const ContainerMount& mount) {
+  const auto is_below = [&mount](const std::string& top) { return LiesUnder(mount.source, top); };
+  return mount.type == "tmpfs" || mount.source == "/" || mount.source.ends_with(".sock") ||
+         std::ranges::any_of(kSystemPaths, is_below);
+}
+
+std::vector<std::string> OmittedMounts(const std::string& service,
+                                       const std::vector<ContainerMount>& mounts) {
+  std::vector<std::string> omitted;
+  for (const ContainerMount& mount : mounts) {
+    if (IsSystemMount(mount) || (mount.type == "bind" && !fs::is_directory(mount.source))) continue;
+    const bool has_name = !mount.name.empty() && !IsAnonymousVolume(mount);
+    omitted.push_back((mount.type == "bind" ? "directory " + mount.source
+                       : has_name           ? "volume " + mount.name
+                                            : "the volume at " + mount.destination) +
+                      " of " + service);
+  }
+  return omitted;
+}
 
 StatusOr<json> Upload(const Task& task) {
   const json& backup = task.request.at("backup");
-  const Snapshot wanted{
+  Snapshot wanted{
       "", "", backup.at("nodes").at(0).at("member").at("project"), backup.at("cluster_uuid"),
       std::chrono::floor<std::chrono::seconds>(ParseTime(backup.at("taken_at")).value_or(Time()))};
   DROVER_ASSIGN_OR_RETURN(std::vector<Snapshot> earlier, task.repository.List(/*lock=*/false));
@@ -235,17 +271,37 @@ StatusOr<json> Upload(const Task& task) {
   std::erase_if(earlier, [&wanted](const Snapshot& one) {
     return one.project != wanted.project || one.cluster_uuid != wanted.cluster_uuid;
   });
-  if (const auto same = std::ranges::find(earlier, wanted.time, &Snapshot::time);
-      same != earlier.end())
-    return json{{"snapshot_id", same->id}};
+  // The snapshot of this project that was last uploaded in full, into an undamaged repository.
+  const std::string record =
+      task.request.at("used_marker").get<std::string>() + "-" + wanted.project;
+  const std::string name =
+      backup.at("name").get<std::string>() + " " + FormatTime(wanted.time) + " ";
+  const auto confirm = [&](const json& summary) -> StatusOr<json> {
+    fs::remove(record);
+    DROVER_RETURN_IF_ERROR(CheckAfterUpload(task));
+    DROVER_RETURN_IF_ERROR(
+        WriteFileAtomically(record, name + summary.at("snapshot_id").get<std::string>(), 0600));
+    return summary;
+  };
+  // With a damaged parent, restic reports as errors the files that it sends again.
+  std::string parent;
+  const std::string last_upload = ReadFile(record).value_or("");
+  for (const Snapshot& one : earlier) {
+    if (last_upload.starts_with(name + one.id)) return confirm({{"snapshot_id", one.id}});
+    if (last_upload.find(" " + one.id) != std::string::npos) parent = one.id;
+  }
   const VolumePlace first{wanted.project, backup.at("nodes").at(0).at("member").at("service"),
                           backup.at("name")};
   // Earlier releases did not save the project.
   if (!IsFile(ColdCopies(task.agent_files + "/copies").PathOf(first) + "/project.json"))
     return json::object();
+  // Of two snapshots with the same time, `restic forget` might keep that of the failed upload.
+  while (std::ranges::count(earlier, wanted.time, &Snapshot::time) > 0)
+    wanted.time += std::chrono::seconds(1);
   Uploader uploader(task);
   DROVER_RETURN_IF_ERROR(uploader.Stage());
-  return uploader.Send(wanted, earlier.empty() ? "" : earlier.front().id);
+  DROVER_ASSIGN_OR_RETURN(const json summary, uploader.Send(wanted, parent));
+  return confirm(summary);
 }
 
 }  // namespace drover::agent::restic

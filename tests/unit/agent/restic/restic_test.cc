@@ -80,5 +80,23 @@ TEST_F(ResticTest, PlansOnlyFilesThatDifferAndShowsWhereALinkLeads) {
   EXPECT_EQ(kept.size(), 1U);
 }
 
+TEST_F(ResticTest, RemovesAStaleLock) {
+  const std::string lock = Write("lock", "");
+  const Repository locked =
+      Fake("[ $2 != unlock ] || exec /bin/rm " + lock + "\n[ -e " + lock +
+           " ] || exit 0\necho 'repository is already locked by PID 7'; exit 1");
+  EXPECT_TRUE(locked.Run({"backup"}).ok());
+}
+
+TEST_F(ResticTest, LeavesAttributesAloneOrNamesTheVersionThatCannot) {
+  const auto restore = [this](const std::string& version) {
+    return Message(Fake(R"([ $2 != version ] || exec /bin/echo '{"version":")" + version + R"("}'
+                           case "$*" in *--exclude-xattr*) exit 0; esac; echo 'xattr.LRemove x: denied'; exit 1)")
+                       .Restore("1", "--include=/", "/"));
+  };
+  EXPECT_EQ(restore("0.18.1"), "");
+  EXPECT_THAT(restore("0.17.3"), HasSubstr("SELinux"));
+}
+
 }  // namespace
 }  // namespace drover::agent::restic
