@@ -294,6 +294,8 @@ struct LiveEffects::Performer {
   }
   void operator()(const rollout::RestoreMetadata& order) {
     CallForNames([order, plan = job.plan](opensearch::ClusterApi& api) {
+      if (const auto& backup = plan->request.restored)
+        return opensearch::AdaptRestoredRepositories(api, backup->is_copy);
       if (plan->undo->tier != 3) return opensearch::RestoreMetadata(api, order, "", "");
       return opensearch::RestoreMetadata(api, order, plan->repository.name, plan->snapshot);
     });

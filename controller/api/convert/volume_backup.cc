@@ -60,6 +60,7 @@ rollout::BackupContents ReadBackupContents(const control::v1::BackupContents& co
         setting.has_value() ? std::optional(setting.value()) : std::nullopt;
   read.policies = {contents.policies().begin(), contents.policies().end()};
   read.images = {contents.images().begin(), contents.images().end()};
+  read.is_copy = contents.is_copy();
   return read;
 }
 

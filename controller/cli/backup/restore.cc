@@ -37,6 +37,9 @@ class BackupRestore {
                     "ID of the restic snapshot (default: the project's newest)")
         ->type_name("ID");
     sub->add_flag("--keep-files", keep_files_, "Keep existing files that differ from the backup's");
+    sub->add_flag("--original-is-gone", original_is_gone_,
+                  "The cluster of the backup no longer runs, so this one may write to its snapshot "
+                  "repositories");
     AddWaive(sub, args_.waive);
     sub->add_flag("--plan", plan_only_, "Only show what would be written");
     sub->add_flag("-y,--yes", args_.yes, "Do not ask for confirmation");
@@ -66,7 +69,9 @@ class BackupRestore {
       DROVER_ASSIGN_OR_RETURN(const bool is_starting, IsAlreadyStarting(session));
       if (is_starting) return std::nullopt;
     }
+    original_is_gone_ = original_is_gone_ || plan_.value("replaces_original", false);
     session.Explain(Render(session.is_table() ? session.OutView() : session.ErrView()));
+    if (!plan_only_) DROVER_RETURN_IF_ERROR(AskAboutOriginal(session));
     if (plan_only_ || !session.Confirm("\nRestore now?", args_.yes)) {
       session.Say("Nothing was changed.");
       return plan_only_ ? Exit::kOk : Exit::kError;
@@ -87,12 +92,46 @@ class BackupRestore {
     std::vector<std::string> up = TextsAt(plan_, "up");
     if (up.empty() || (exit != Exit::kOk && exit != Exit::kProblems)) return exit;
     std::ranges::transform(up, up.begin(), ShellWord);
-    session.SayLines({Line("To start the project's other services:"),
-                      Line("  " + Sanitize(Joined(up, " ")), Tone::kBold)});
+    const std::vector<std::string> outdated = TextsAt(plan_, "outdated");
+    for (const std::string& one : outdated) session.Say(one + ".", Tone::kWarn);
+    session.SayLines(
+        {Line(outdated.empty() ? "To start the project's other services:"
+                               : "To replace that, and start the project's other services:"),
+         Line("  " + Sanitize(Joined(up, " ")), Tone::kBold)});
     return exit;
   }
 
  private:
+  // What the restored nodes would share with the original cluster; empty if there is nothing.
+  [[nodiscard]] std::string SharedStorage() const {
+    std::vector<std::string> parts;
+    const auto& sections = backup_.contents().sections();
+    if (const auto repositories = sections.find("repositories"); repositories != sections.end()) {
+      for (const auto& [name, definition] : repositories->second.objects()) parts.push_back(name);
+    }
+    std::ranges::sort(parts);
+    std::string text = parts.empty() ? "" : "snapshot " + NearestInWords(parts, "");
+    if (const auto& policies = backup_.contents().policies(); !policies.empty())
+      text += (text.empty() ? "" : ", and ") +
+              ("the snapshot policies " + NearestInWords({policies.begin(), policies.end()}, ""));
+    return text;
+  }
+
+  // Two clusters that write to one repository damage it.
+  Status AskAboutOriginal(Session& session) {
+    const bool uses_remote_store = plan_.value("uses_remote_store", false);
+    if (!original_is_gone_ && !args_.yes && session.env().CanAsk() &&
+        (uses_remote_store || !SharedStorage().empty()))
+      original_is_gone_ = session.Confirm(
+          "\nIs the original cluster on " + Sanitize(plan_.value("host", "")) + " gone for good?",
+          false);
+    backup_.mutable_contents()->set_is_copy(!original_is_gone_);
+    if (original_is_gone_ || !uses_remote_store) return OkStatus();
+    return FailedPrecondition(
+        "these nodes would write to the remote-backed storage of the original cluster. Restore a "
+        "snapshot instead; if that cluster is gone for good, add --original-is-gone");
+  }
+
   // Whether an earlier run has begun the repair. Fails if the project has another open rollout.
   StatusOr<bool> IsAlreadyStarting(Session& offline) const {
     const LocalState& state = offline.local()->state;
@@ -161,6 +200,18 @@ class BackupRestore {
     row("Replaces", PathsInWords("replaced", "; each is kept as NAME.before-restore-TIME"),
         Tone::kWarn);
     row("Creates", Joined(TextsAt(plan_, "created"), ", "));
+    if (const auto omitted = TextsAt(plan_, "omitted"); !omitted.empty())
+      row("Omits", ListInWords(omitted) + "; copy what you need from the old host", Tone::kWarn);
+    if (const std::string shared = SharedStorage(); !shared.empty())
+      row("Snapshots",
+          "it has " + shared +
+              (original_is_gone_ ? ", which it uses again"
+                                 : "; it writes no snapshot unless you confirm that the original "
+                                   "cluster is gone (--original-is-gone)"));
+    if (plan_.value("uses_remote_store", false))
+      row("Warning",
+          "remote-backed indexes get the present data of their storage, and not that of the backup",
+          Tone::kWarn);
     if (stops) row("Downtime", "running nodes stop once the download is verified", Tone::kWarn);
     if (stops)
       row("Warning", "rollback does not undo a restore; to be able to return, take a backup first",
@@ -186,7 +237,7 @@ class BackupRestore {
 
   PlanArgs args_;
   std::string snapshot_, directory_;
-  bool keep_files_ = false, plan_only_ = false;
+  bool keep_files_ = false, plan_only_ = false, original_is_gone_ = false;
   json plan_;
   v1::VolumeBackup backup_;
   std::optional<FileLock> lock_;

@@ -2,7 +2,9 @@
 
 #include <set>
 #include <string_view>
+#include <utility>
 
+#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
 
@@ -129,6 +131,39 @@ StatusOr<std::string> WhyUnreadable(ClusterApi& api, const std::string& reposito
   if (IsRepositoryDisabled(read)) return std::string(kWhyDisabled);
   if (read.code() != StatusCode::kFailedPrecondition) return read;
   return "its snapshots cannot be read: " + Message(read);
+}
+
+StatusOr<std::vector<std::string>> AdaptRestoredRepositories(ClusterApi& api, bool is_copy) {
+  const rollout::ClusterContents contents = api.ReadContents(/*count=*/false);
+  if (!contents.repositories_error.empty())
+    return std::vector{"not checked: the snapshot repositories: " + contents.repositories_error};
+  std::vector<std::string> sentences;
+  for (const rollout::RepositoryView& one : contents.repositories) {
+    rollout::RepositorySpec wanted{one.name, one.type, one.settings};
+    const std::string name = "repository " + one.name;
+    if (is_copy && std::exchange(wanted.settings["readonly"], "true") != "true") {
+      // A registration stays even if its verification fails.
+      const Status registered = api.RegisterRepository(wanted);
+      DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView now, api.GetRepository(one.name));
+      sentences.push_back(
+          now.settings.contains("readonly") && now.settings.at("readonly") == "true"
+              ? name +
+                    " is read-only here; once the original cluster is gone, register it again "
+                    "without \"readonly\""
+              : name + " may be written by this copy and by the original: unregister it here. " +
+                    Message(registered));
+    }
+    const Status read = is_copy ? OkStatus() : FindSnapshotIn(api, one.name, "");
+    if (IsRepositoryDisabled(read)) {
+      sentences.push_back("OpenSearch has disabled " + name +
+                          ", whose contents have changed since the backup, so snapshots fail. Send "
+                          "DELETE /_snapshot/" +
+                          UrlWord(one.name) + ", which deletes no snapshot, and register it again");
+    } else if (!read.ok()) {
+      sentences.push_back(name + " cannot be read, so snapshots fail: " + Message(read));
+    }
+  }
+  return sentences;
 }
 
 }  // namespace drover::opensearch

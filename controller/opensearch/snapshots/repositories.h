@@ -43,6 +43,10 @@ StatusOr<std::string> WhyUnreadable(ClusterApi& api, const std::string& reposito
 // The failed snapshot that an error stands for, if no retry can succeed.
 std::optional<rollout::SnapshotView> AsFailedSnapshot(const Status& status);
 
+// For a cluster that was restored from a volume backup, with the registrations of its original.
+// Makes them read-only in a copy, and otherwise reads each. Returns a sentence for each finding.
+StatusOr<std::vector<std::string>> AdaptRestoredRepositories(ClusterApi& api, bool is_copy);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_SNAPSHOTS_REPOSITORIES_H_

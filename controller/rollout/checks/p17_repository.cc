@@ -65,6 +65,15 @@ Finding RunP17(const CheckInput& in) {
             (restart ? "; if it is stuck: --waive P17 --reason TEXT" : ""));
   }
   if (in.stop != nullptr) return Pass("no snapshot is running");  // the backup was made before
+  if (const std::vector<std::string> remote = RemoteBackedIndexes(in.world.cluster);
+      !remote.empty() && in.request.strategy == Strategy::kFull &&
+      (!restart || in.request.backup_only)) {
+    return Block("index " + Join(remote) +
+                     " uses remote-backed storage, which a volume backup cannot restore",
+                 restart ? "use snapshots: drover snapshot setup " + in.spec.name
+                         : "use a snapshot repository and --strategy rolling",
+                 "the node would load the present data from that storage");
+  }
   if (in.request.backup_only) return Pass("no snapshot is taken");
   if (in.request.own_backup) return JudgeOwnBackup(in);
   if (const std::string why = WhyRepositoryIsSkipped(in); !why.empty()) {

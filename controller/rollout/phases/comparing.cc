@@ -10,6 +10,7 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/repair/restored_backup.h"
 
 namespace drover::rollout {
 namespace {
@@ -239,7 +240,12 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
 }
 
 bool RestoresMetadata(Engine& e) {
-  if (!ReplacedAllData(e.r()) || e.r().finishing.metadata_restored) return false;
+  if (e.r().finishing.metadata_restored) return false;
+  if (HasRepositoriesFromBackup(e.plan())) {
+    e.Do(kOwnSlot, "metadata", RestoreMetadata());
+    return true;
+  }
+  if (!ReplacedAllData(e.r())) return false;
   const Inventory expected = ExpectedInventory(e.r());
   RestoreMetadata order{expected.repositories, {}};
   std::erase_if(order.repositories, LacksSecret);

@@ -1,5 +1,6 @@
 #include "controller/rollout/repair/restored_backup.h"
 
+#include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
@@ -10,7 +11,7 @@ void RecordCleanupOfBackup(Engine& e) {
   if (!backup || !e.r().cleanup.settings().empty()) return;
   for (const auto& [name, value] : backup->settings)
     e.r().cleanup.Record({name, value, RollingValue(e, name), /*changed=*/true});
-  e.r().cleanup.RecordPolicies(backup->policies, /*stopped=*/true);
+  if (!backup->is_copy) e.r().cleanup.RecordPolicies(backup->policies, /*stopped=*/true);
 }
 
 void CompareWithBackup(Engine& e, const World& world,
@@ -21,6 +22,7 @@ void CompareWithBackup(Engine& e, const World& world,
   std::vector<std::string> same, missing;
   for (const auto& [name, section] : backup->inventory.sections) {
     SectionChanges changes = CompareSection(name, backup->inventory, now);
+    if (backup->is_copy && name == kRepositorySection) changes.changed.clear();
     // No restart keeps these.
     std::erase_if(changes.missing,
                   [](const std::string& one) { return one.starts_with("transient "); });
@@ -45,7 +47,22 @@ void CompareWithBackup(Engine& e, const World& world,
   } else if (!backup->inventory.documents.empty()) {
     same.emplace_back("documents");
   }
+  for (const std::string& policy :
+       backup->is_copy ? backup->policies : std::vector<std::string>()) {
+    e.r().outcome.push_back(
+        "snapshot policy " + policy +
+        " stays stopped; once the original cluster is gone: POST _plugins/_sm/policies/" +
+        UrlWord(policy) + "/_start");
+  }
   if (!same.empty()) e.r().outcome.push_back("as in the backup: " + Join(same, same.size()));
+}
+
+bool HasRepositoriesFromBackup(const Plan& plan) {
+  if (!plan.request.restored) return false;
+  const auto& sections = plan.request.restored->inventory.sections;
+  const auto section = sections.find(kRepositorySection);
+  return section != sections.end() &&
+         (!section->second.objects.empty() || !section->second.error.empty());
 }
 
 }  // namespace drover::rollout

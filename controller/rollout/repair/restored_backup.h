@@ -17,6 +17,9 @@ void RecordCleanupOfBackup(Engine& e);
 void CompareWithBackup(Engine& e, const World& world,
                        const std::map<std::string, uint64_t>& documents);
 
+// RestoreMetadata then adapts them.
+bool HasRepositoriesFromBackup(const Plan& plan);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_RESTORED_BACKUP_H_

@@ -134,4 +134,13 @@ Status CheckOwnBackup(const PlanRequest& request) {
   return InvalidArgument("an adopted upgrade already has a snapshot: omit --own-backup");
 }
 
+std::vector<std::string> RemoteBackedIndexes(const ClusterObservation& cluster) {
+  std::vector<std::string> names;
+  for (const IndexView& index : cluster.indices) {
+    const auto enabled = index.settings.find("index.remote_store.enabled");
+    if (enabled != index.settings.end() && enabled->second == "true") names.push_back(index.name);
+  }
+  return names;
+}
+
 }  // namespace drover::rollout

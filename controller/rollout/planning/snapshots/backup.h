@@ -34,6 +34,9 @@ std::string OwnBackupOf(const Plan& plan);
 // INVALID_ARGUMENT where a backup of the operator's own has no name or no reason.
 Status CheckOwnBackup(const PlanRequest& request);
 
+// Their primaries load the data from remote storage, whatever a volume has.
+std::vector<std::string> RemoteBackedIndexes(const ClusterObservation& cluster);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_SNAPSHOTS_BACKUP_H_
