@@ -83,6 +83,16 @@ bool NeedsOwner(const Owner& owner, const Sequence& sequence) {
   return (says("no backup") || says("there is no rollback")) && !HasBackup(owner.site);
 }
 
+// To go back past an upgrade that has changed nothing is a decision, and this owner takes it.
+std::string EarlierRollback(const Owner& owner) {
+  constexpr std::string_view kOffer = "To undo the one before it: ";
+  const std::string& output = owner.last_result.output;
+  const size_t offer = output.find(kOffer);
+  if (offer == std::string::npos) return "";
+  const size_t command = offer + kOffer.size();
+  return output.substr(command, output.find('\n', command) - command);
+}
+
 }  // namespace
 
 void ReachGoal(Owner& owner, const Sequence& sequence) {
@@ -102,6 +112,9 @@ void ReachGoal(Owner& owner, const Sequence& sequence) {
   for (int turn = 0; turn < 2 && owner.oracle.violation().empty(); ++turn) {
     owner.SendRequestsLeftByClose();
     owner.Type(command, [limit = Now() + 2h] { return Now() < limit; });
+    if (NeedsOwner(owner, sequence)) return;
+    if (const std::string chosen = EarlierRollback(owner); !chosen.empty())
+      owner.Type(chosen + " --yes", [limit = Now() + 2h] { return Now() < limit; });
     if (NeedsOwner(owner, sequence)) return;
     owner.SendRequestsLeftByClose();
     // After a refusal, OpenSearch may only be delaying the replicas of a node that has left.

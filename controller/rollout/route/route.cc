@@ -6,6 +6,7 @@
 #include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "common/health/node_verdict.h"
+#include "controller/model/update_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -16,10 +17,6 @@ namespace drover::rollout {
 namespace {
 
 using Nodes = std::vector<const NodeSituation*>;
-
-bool IsSameMinor(const Version& one, const Version& other) {
-  return one.major == other.major && one.minor == other.minor;
-}
 
 // "os-1 is stopped; os-2 has exited with code 1. "
 std::string DescribeStates(const Nodes& nodes) {
@@ -45,6 +42,7 @@ class Router {
     if (const auto decision = ChoiceOfData(down)) return *decision;
     if (down.empty() && HasReachedGoal()) return open_ == nullptr ? Route() : Abort();
     if (CanAdopt(down, target_)) return Adopt(down);
+    if (const auto restart = RestartByRepair()) return *restart;
     if (!down.empty()) return StartFirst(down, /*may_replace=*/true);
     if (s_.Oldest() != s_.Newest() && target_ > s_.Newest() && goal_.kind == Kind::kUpgrade)
       return FinishFirst();
@@ -58,6 +56,13 @@ class Router {
     const Nodes down = Where(&NodeSituation::is_down);
     const bool rebuilds = s_.rollback_tier == 1 || s_.upgrade == nullptr;
     if (const auto gone = HostsGone(); gone && !rebuilds) return *gone;
+    if (const Rollout* attempt = EndedAttempt(); attempt != nullptr && down.empty()) {
+      return {.step = RouteStep::kNone,
+              .text = "The upgrade to " + attempt->plan->Target() +
+                      " has already ended, and has changed nothing. To undo the one before it: "
+                      "drover rollout rollback " +
+                      s_.upgrade->id.str()};
+    }
     if (s_.rollback_tier != 0) {
       const Nodes old = StoppedOldNodes();
       return old.empty() ? PlanRollback() : StartFirst(old, /*may_replace=*/false);
@@ -189,11 +194,9 @@ class Router {
     const Nodes gone = Where(std::not_fn(&NodeSituation::has_agent));
     if (gone.empty()) return std::nullopt;
     const std::string& host = gone.front()->member.host;
-    return Decide(
-        "The agent of host " + host + " is not connected. Decide whether the host " +
-        "comes back. If it does, start it and drover-agent. If it is gone for good, remove " +
-        Place(gone.front()->member) +
-        " from the members in the cluster file, and run: " + "drover cluster apply FILE");
+    return Decide("The agent of host " + host + " is not connected. Decide whether the host " +
+                  "comes back. If it does, start it and drover-agent. Otherwise, " +
+                  HowToRetire(s_.cluster, host));
   }
 
   [[nodiscard]] std::optional<Route> ChoiceOfData(const Nodes& down) const {
@@ -336,18 +339,34 @@ class Router {
     return WithTag(down.front()->file_image, goal_.to_version);
   }
 
-  [[nodiscard]] Route StartFirst(const Nodes& nodes, bool may_replace) const {
-    Route route{.step = RouteStep::kRepair, .is_preliminary = true, .needs_continue = true};
+  [[nodiscard]] Route StartFirst(const Nodes& nodes, bool may_replace, bool is_all = false) const {
+    Route route{.step = RouteStep::kRepair, .is_preliminary = !is_all, .needs_continue = true};
     if (may_replace) route.image = Replacement(nodes);
     if (!route.image.empty()) {
       route.to_version = goal_.kind == Kind::kRestart ? s_.Newest().value_or(Version()).ToString()
                                                       : goal_.to_version;
     }
     for (const NodeSituation* node : nodes) route.members.push_back(Place(node->member));
-    route.text = DescribeStates(nodes) + "Drover " + (goal_.repair ? "" : "first ") + "starts " +
+    route.text = DescribeStates(nodes) + "Drover " + (goal_.repair || is_all ? "" : "first ") +
+                 (nodes.front()->is_stuck ? "restarts " : "starts ") +
                  (nodes.size() == 1 ? nodes.front()->name : "these nodes") +
                  (route.image.empty() ? ". " : " on " + route.image + ". ");
     return EndingOpen(std::move(route));
+  }
+
+  // A rolling restart needs nodes that serve. If none does, their start is the whole restart.
+  [[nodiscard]] std::optional<Route> RestartByRepair() const {
+    if (goal_.kind != Kind::kRestart || !goal_.image.empty() || goal_.from_files)
+      return std::nullopt;
+    const Nodes nodes = Where([this](const NodeSituation& node) {
+      return node.is_down || (node.is_stuck && (goal_.members.empty() ||
+                                                std::ranges::count(goal_.members, node.name) > 0));
+    });
+    if (nodes.empty()) return std::nullopt;
+    Route route =
+        StartFirst(nodes, /*may_replace=*/true, /*is_all=*/nodes.size() == s_.nodes.size());
+    route.needs_continue = open_ != nullptr || !Where(&NodeSituation::is_down).empty();
+    return route;
   }
 
   // A new plan would replace the data again, and lose what clients have written since.
@@ -367,6 +386,16 @@ class Router {
         2 * Where(is_old).size() <= s_.nodes.size())
       return {};
     return Where([&](const NodeSituation& node) { return node.is_down && is_old(node); });
+  }
+
+  // The newest rollout, if it is an aborted upgrade that has left an earlier, successful one in
+  // place. The same rollback command may have aborted it.
+  [[nodiscard]] const Rollout* EndedAttempt() const {
+    if (s_.upgrade == nullptr || s_.upgrade->phase != Phase::kSucceeded) return nullptr;
+    const Rollout& last = s_.history->rollouts().front();
+    const bool is_attempt = last.phase == Phase::kAborted && last.plan->ChangesVersion() &&
+                            !last.plan->undo && !last.plan->request.repair;
+    return is_attempt && s_.Newest() == ParseVersion(s_.upgrade->plan->Target()) ? &last : nullptr;
   }
 
   [[nodiscard]] bool WasUpgradedByHand() const {
