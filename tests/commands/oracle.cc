@@ -55,7 +55,7 @@ size_t Oracle::MissingDocuments() const {
   }));
 }
 
-std::string Oracle::Changes() const {
+std::string Oracle::HostChanges() const {
   std::string changes;
   for (const SimHost& host : site_.hosts) {
     const simulation::HostChanges& counts = host.changes();
@@ -63,6 +63,11 @@ std::string Oracle::Changes() const {
       changes += std::to_string(count) + " ";
     changes += host.Container().id + " " + std::to_string(host.retained().size()) + "\n";
   }
+  return changes;
+}
+
+std::string Oracle::Changes() const {
+  std::string changes = HostChanges();
   for (const auto& [name, value] : site_.cluster.settings) changes.append(name).append(value);
   return changes;
 }
@@ -188,8 +193,12 @@ bool Oracle::AfterCommand(const std::string& command, const Result& result) {
   if (ids.size() > rollouts_before_) OnStarted(ids.back(), command, result);
   const bool only_plans =
       absl::StrContains(command, " --plan") || command.starts_with("drover plan");
-  Require(was_working_ || !HasChanged() || (!IsRefusal(result.exit) && !only_plans),
-          "refusal: it has changed the cluster or a host");
+  // However a rollout ends, it restores the owner's settings, also those that it has adopted.
+  const bool only_restores = ids.size() > rollouts_before_ && site_.cluster.settings == settings_ &&
+                             changes_before_.starts_with(HostChanges());
+  Require(
+      was_working_ || !HasChanged() || only_restores || (!IsRefusal(result.exit) && !only_plans),
+      "refusal: it has changed the cluster or a host");
   const bool is_script =
       !absl::StrContains(command, " --continue") &&
       (command.starts_with("drover upgrade") || command.starts_with("drover re"));

@@ -39,6 +39,7 @@ class Oracle {
     std::string version = {}, image = {};  // empty: any
   };
 
+  [[nodiscard]] std::string HostChanges() const;
   [[nodiscard]] std::string Changes() const;
   [[nodiscard]] std::set<Document> PresentDocuments() const;
   void OnStarted(const std::string& rollout, const std::string& command, const Result& result);
