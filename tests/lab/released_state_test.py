@@ -1,7 +1,8 @@
 #!/usr/bin/python3
-"""What release 1ddda91 left on a host still rolls back or resumes. Usage: released_state_test.py BIN TEST...
+"""What an earlier release left on a host still rolls back or resumes. Usage: released_state_test.py BIN TEST...
 
 `Record` writes the archives of tests/programs/data/1ddda91, and needs that release as BIN.
+`RecordPaused` does the same for ccb27b7.
 """
 
 import base64
@@ -25,11 +26,11 @@ NAMES = ("opensearch", "two", "three")
 
 
 class Record(SafeguardCase):
-    def save(self, name):
+    def save(self, name, data=DATA):
         self.end_programs()
         self.shell(*self.compose, "stop")
         omitted = [f"--exclude={pattern}" for pattern in ("*.pem", "*.key", "*.crt", "identity.json", "*.pid", "local/*.log")]
-        run(["tar", "--format=posix", "--numeric-owner", "--sort=name", "-I", "xz -9e", *omitted, "-cf", DATA / f"{name}.tar.xz",
+        run(["tar", "--format=posix", "--numeric-owner", "--sort=name", "-I", "xz -9e", *omitted, "-cf", data / f"{name}.tar.xz",
              "-C", hosts.folder(HOST), "local", "projects/single-host"])
 
     def fail_upgrade(self, *options):
@@ -59,10 +60,20 @@ class Record(SafeguardCase):
         self.save("rolling")
 
 
+class RecordPaused(SafeguardCase):
+    save, fail_upgrade = Record.save, Record.fail_upgrade
+
+    def test_one_node(self):
+        self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node"))
+        self.seed()
+        self.fail_upgrade()
+        self.save("paused", DATA.with_name("ccb27b7"))
+
+
 @unittest.skipUnless(str(settings.LAB) == RECORDED_IN, f"the archives name paths in {RECORDED_IN}")
 class LongTest(SafeguardCase):
-    def unpack(self, name):
-        run(["tar", "--numeric-owner", "-xpf", DATA / f"{name}.tar.xz", "-C", hosts.folder(HOST)])
+    def unpack(self, name, data=DATA):
+        run(["tar", "--numeric-owner", "-xpf", data / f"{name}.tar.xz", "-C", hosts.folder(HOST)])
         self.replace_ca()
         self.client = Cluster([f"http://{settings.host_address(HOST)}:{PORT}"])
         registry.tag(NEW, "opensearch", TAG, entrypoint=FAILS if name == "rolling" else None)
@@ -100,6 +111,14 @@ class LongTest(SafeguardCase):
         self.unpack("returned")
         self.assert_cluster(OLD)
         self.resume()
+        self.assert_cluster(NEW)
+
+    def test_the_same_command_continues_what_ccb27b7_has_paused(self):
+        self.unpack("paused", DATA.with_name("ccb27b7"))
+        self.assert_cluster(OLD)
+        paused = self.rollout()["id"]
+        self.expect(self.drover(*UPGRADE, "--image", images.reference(TAG), "--continue"), 0)
+        self.assertEqual(self.rollout()["id"], paused)
         self.assert_cluster(NEW)
 
     def test_a_rolling_upgrade_resumes(self):
