@@ -13,7 +13,7 @@ drover_room(drover_cli
     render/attention.cc render/drain.cc render/setup.cc render/status.cc render/table.cc render/text.cc
     render/service_names.cc render/short/short_ending.cc render/short/short_plan.cc render/short/step_log.cc
     commands/goal.cc commands/rollback.cc help.cc commands/repair.cc render/repair.cc local/stopped_project.cc
-    commands/cluster_apply.cc commands/cluster_now.cc render/verdict.cc commands/keep_backups.cc commands/outdated.cc
+    commands/cluster_access.cc commands/cluster_apply.cc commands/cluster_now.cc render/verdict.cc commands/keep_backups.cc commands/outdated.cc
     unattended/failed_rollout.cc unattended/final_health.cc unattended/unattended.cc
     backup/backup.cc backup/restic.cc backup/restore.cc
     commands/controller.cc commands/host_maintenance.cc commands/token.cc
@@ -22,7 +22,7 @@ drover_room(drover_cli
     local/data_move.cc commands/move_first.cc
     host_add/cluster_plan.cc host_add/clusters.cc host_add/command.cc host_add/controller_service.cc host_add/examine.cc
     host_add/facts.cc host_add/host.cc host_add/install.cc host_add/plan.cc host_add/remote_shell.cc host_add/report.cc
-    host_add/ssh.cc host_add/this_machine.cc ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc facts.cc
+    host_add/retired_nodes.cc host_add/ssh.cc host_add/this_machine.cc ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc facts.cc
   DEPENDS drover_args drover_control_proto drover_rpc drover_crypto drover_base drover_yaml)
 
 drover_program(drover static SOURCES main.cc DEPENDS drover_cli)

@@ -20,6 +20,7 @@ POLICY = "/etc/drover/agent.yaml"
 AGENT = "/usr/local/bin/drover-agent"
 UNIT = "/usr/local/lib/systemd/system/drover-agent.service"
 A, B, C = map(machine, "abc")
+COPY_CERTIFICATE = "for f in admin admin-key node node-key; do ssh root@a cat /srv/search/certs/$f.pem > $f.pem; done"
 # The sizes of temporary files that are open and have no name.
 COPIES = "{ find /proc/[0-9]*/fd -lname '*.drover-new.*' -exec stat -Lc size=%s {} + 2> /dev/null || true; }"
 
@@ -71,14 +72,17 @@ class ClusterTest(HostAddCase):
         load.start(CLUSTER, 10, None)
         install, add, upgrade = documented("commands").splitlines()
         self.ended(Terminal(install).answer("[Y/n]", "y\n"))
+        self.script(COPY_CERTIFICATE)
         self.assert_documented("add", add, self.ended(
-            Terminal(add).answer("[y/N]", "y\n").answer("[admin]:", "\n").answer("Password of", "admin\n")))
+            Terminal(add).answer("[y/N]", "y\n").answer("[admin]:", "\n").answer("Password of", "admin\n")
+            .answer("[none]:", "admin.pem\n").answer("[the same]:", "admin-key.pem\n")))
         screen = self.ended(Terminal(upgrade).answer("[y/N]", "y\n"))
         counts = load.stop(CLUSTER)
         self.assertGreater(counts["acknowledged"], 100)
         self.assertEqual((counts["lost"], counts["failed_after_retries"]), (0, 0), counts)
         self.assertEqual([node["version"] for node in clusters.status(CLUSTER)["nodes"]], [NEW] * 3)
         self.assert_documented("upgrade", upgrade, screen)
+        self.assertNotRegex(screen, "Warning|not checked")
         before = [state(host) for host in (CONTROL, A, B, C)]
         self.assertIn("Cluster search is unchanged", self.script(add))
         self.assertEqual([state(host) for host in (CONTROL, A, B, C)], before)
@@ -108,7 +112,7 @@ class ClusterTest(HostAddCase):
 
         CONTROL.sh("rm /var/lib/drover/passwords/*")  # as after a restore
         self.ended(Terminal(f"{ADD} admin@a").answer("[drover]:", "\n").answer("Password of", "wrong\n")
-                   .answer("[drover]:", "\n").answer("Password of", f"{secured.PASSWORD}\n"))
+                   .answer("[drover]:", "\n").answer("Password of", f"{secured.PASSWORD}\n").answer("[none]:", "\n"))
         self.assertIn("sudo drover apply", self.script("sudo drover plan search --to 2.19"))
         self.script(f"echo admin | {ADD} admin@a --user admin --password-file -")
         self.assertIn("username: admin", self.script("cat search.drover.yaml"))

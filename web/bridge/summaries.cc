@@ -73,6 +73,8 @@ std::string_view SummaryOf(std::string_view method) {
       {"StreamHosts", "Stream all hosts, sorted by name"},
       {"TailLog", "Stream the end of a container's log"},
       {"UncordonHost", "Resume sending operations to a host"},
+      {"TryClusterAccess",
+       "Try the endpoints and credentials of a cluster file, without applying it"},
       {"UndrainHost", "Start the nodes of a drained host again"},
       {"ValidateCluster", "Show what applying a cluster file would change, without applying it"},
       {"VerifyRepository", "Verify that every node can read and write the snapshot repository"},

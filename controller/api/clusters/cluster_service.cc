@@ -285,6 +285,23 @@ Handler ClusterService::ValidateCluster() {
       });
 }
 
+Handler ClusterService::TryClusterAccess() {
+  return Unary<pb::TryClusterAccessRequest, pb::TryClusterAccessResponse>(
+      [this](const Caller&, const auto& question, auto* answer) {
+        const auto spec = parts_.parse_cluster_file(question.file(), "the cluster file");
+        if (!spec.ok()) return rpc::ToGrpc(spec.status());
+        const auto api = parts_.cluster_api(*spec);
+        const Status access = api.ok() ? (*api)->Nodes().status() : api.status();
+        if (!access.ok()) {
+          answer->set_access_error(rollout::CauseOf(access));
+          answer->set_access_fault(jobs::FaultToProto(rollout::FaultOf(access)));
+        } else if (const std::optional<bool> is_admin = (*api)->IsAdmin()) {
+          answer->set_is_admin(*is_admin);
+        }
+        return grpc::Status(grpc::Status::OK);
+      });
+}
+
 Handler ClusterService::StorePassword() {
   return Unary<pb::StorePasswordRequest, pb::StorePasswordResponse>(
       [this](const Caller&, const auto& question, auto* answer) {

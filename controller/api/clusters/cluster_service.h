@@ -32,6 +32,7 @@ class ClusterService final : public Service {
   Handler DiscoverClusters();
   Handler ApplyCluster();
   Handler ValidateCluster();
+  Handler TryClusterAccess();
   Handler StorePassword();
   Handler GetCluster();
   Handler ListClusters();

@@ -18,7 +18,10 @@ StatusOr<std::string> StorePasswordFile(const std::string& data_directory, const
         "the password's name is not valid: expected up to 100 letters, digits, dots, dashes and "
         "underscores, a letter or digit first");
   }
-  if (password.size() > kLongestPassword || password.find('\n') != std::string::npos)
+  constexpr size_t kLongestPem = size_t{64} * 1024;
+  const bool is_pem = name.ends_with(".pem") && password.size() <= kLongestPem &&
+                      password.find("-----BEGIN ") != std::string::npos;
+  if (!is_pem && (password.size() > kLongestPassword || password.find('\n') != std::string::npos))
     return InvalidArgument("the password is not valid: expected one line of up to 4096 bytes");
   std::error_code error;
   const std::string directory = std::filesystem::absolute(data_directory, error) / "passwords";

@@ -84,9 +84,11 @@ std::string CostOfRollback(const Rollout& upgrade, int tier) {
     cost = "stops the cluster, and loses all writes since the snapshot";
     if (const auto& obstacles = upgrade.plan->restore_obstacles; !obstacles.empty()) {
       cost += "; it is refused unless this is fixed: " + Joined(obstacles, "; ");
-    } else if (LacksAdminCertificate(upgrade.plan->spec)) {  // in a plan of an earlier release
-      cost += "; the cluster file must name the admin certificate";
     }
+    if (LacksAdminCertificate(upgrade.plan->spec))
+      cost +=
+          "; it needs the admin certificate and its key, and asks for the files unless Drover has "
+          "them";
   }
   return upgrade.plan->request.from_files ? cost + "; revert the Compose files first" : cost;
 }

@@ -47,6 +47,7 @@ const std::vector<Rpc>& Rpcs() {
       DROVER_RPC(ClusterService, DiscoverClusters, kOperator, kRemote),
       DROVER_RPC(ClusterService, ApplyCluster, kAdmin, kLocal),
       DROVER_RPC(ClusterService, ValidateCluster, kAdmin, kLocal),
+      DROVER_RPC(ClusterService, TryClusterAccess, kAdmin, kRemote),
       DROVER_RPC(ClusterService, StorePassword, kAdmin, kLocal),
       DROVER_RPC(ClusterService, RemoveCluster, kAdmin, kLocal),
       DROVER_RPC(ClusterService, GetCluster, kViewer, kRemote),

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/args/arg_parser.h"
+#include "controller/cli/commands/cluster_access.h"
 #include "controller/cli/local/needs.h"
 #include "controller/cli/session.h"
 
@@ -84,6 +85,7 @@ struct RollBackArgs {
   std::string cluster = {};  // instead of `id`: its last upgrade
   bool may_continue = false;
   std::string ends = {};  // as in PlanArgs
+  AdminCertificateArgs admin = {};
 };
 Exit RollBack(Session& session, const RollBackArgs& args);
 void AddRollBackOptions(ArgParser* sub, RollBackArgs& args);

@@ -3,6 +3,7 @@
 #include "controller/cli/answers.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/host_add/command.h"
+#include "controller/cli/local/registry.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
 #include "controller/cli/render/text.h"
@@ -75,8 +76,19 @@ Exit Revoke(Session& session, const HostArgs& args) {
           args.yes)) {
     return session.Fail("not revoked: nothing was changed");
   }
-  return Change(session, args.host, &Fleet::RevokeHost,
-                " is revoked: it was disconnected and its certificate is no longer accepted");
+  const Exit exit =
+      Change(session, args.host, &Fleet::RevokeHost,
+             " is revoked: it was disconnected and its certificate is no longer accepted");
+  if (exit != Exit::kOk) return exit;
+  for (const local::ClusterFile& file :
+       local::RegisteredClusters(session).value_or(std::vector<local::ClusterFile>())) {
+    if (!file.is_service &&
+        std::ranges::count(file.members, found.host().name(), &local::ServiceRef::host) > 0)
+      session.Say("Cluster " + file.name +
+                  " still lists a node there. If it is gone for good: drover host add --cluster " +
+                  file.name);
+  }
+  return exit;
 }
 
 ArgParser* AddOne(ArgParser* group, Command& selected, const std::string& name,

@@ -1,10 +1,12 @@
 // `drover rollback`, which has a goal, and `drover rollout rollback` and `revert`, which name a
 // rollout.
+#include <algorithm>
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/goal.h"
 #include "controller/cli/commands/plan.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/planning.h"
+#include "controller/cli/local/registry.h"
 #include "controller/cli/older_history.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/watch/watch.h"
@@ -37,6 +39,32 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
   const uint64_t since = session.is_table() ? rollout.sequence() : 0;
   const Exit exit = Watch(session, {.id = rollout.id(), .since = since});
   return (returned || args.may_continue) && exit == Exit::kAborted ? Exit::kOk : exit;
+}
+
+// The options also replace one that does not work.
+bool NeedsAdminCertificate(const RollBackArgs& args, const v1::Plan& plan) {
+  return std::ranges::any_of(plan.checks(), &v1::CheckResult::needs_admin_certificate) ||
+         (plan.tier() == 3 && !args.admin.certificate.empty());
+}
+
+// False if the owner names none.
+StatusOr<bool> StoreAdminCertificateOf(Session& session, const std::string& cluster,
+                                       const RollBackArgs& args) {
+  DROVER_ASSIGN_OR_RETURN(const auto registered, local::RegisteredClusters(session));
+  const auto known = std::ranges::find(registered, cluster, &local::ClusterFile::name);
+  if (known == registered.end()) return false;
+  DROVER_ASSIGN_OR_RETURN(const local::ClusterFile file,
+                          WithAdminCertificate(session, *known, args.admin, !args.yes));
+  if (file.text == known->text) return false;
+  DROVER_ASSIGN_OR_RETURN(const SavedClusterFile saved,
+                          ApplyAndSave(session, file, &*known, /*creates=*/false));
+  if (session.local() == nullptr)
+    session.Say("The controller keeps the admin certificate" +
+                (saved.path.empty() ? ". Your copy of the cluster file lacks it; the present one "
+                                      "is in: drover cluster show " +
+                                          cluster + " -o yaml"
+                                    : ", and " + saved.path + " names it."));
+  return true;
 }
 
 Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
@@ -95,6 +123,11 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
     status = older::FindLastUpgrade(session, args.cluster, *request.mutable_id());
     if (status.ok()) status = ask();
   }
+  if (status.ok() && !args.plan_only && NeedsAdminCertificate(args, response.plan())) {
+    const StatusOr<bool> stored = StoreAdminCertificateOf(session, response.plan().cluster(), args);
+    if (!stored.ok()) return session.Fail(stored.status());
+    if (*stored) status = ask();
+  }
   if (!status.ok()) return session.Fail(status);
   if (args.revert && response.plan().reverts().empty()) {
     return session.Fail("this controller cannot revert a rollback: upgrade drover-controller");
@@ -102,7 +135,7 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   if (!response.has_plan()) return AbortInstead(session, args, response.rollout());
   if (!args.plan_only) return RunPlan(session, start, response.plan());
   const Exit exit =
-      session.Show(response.plan(), local::PlanLines(session, response.plan(), session.OutView()));
+      session.Show(response.plan(), local::PlanLines(response.plan(), session.OutView()));
   if (exit != Exit::kOk) return exit;
   if (IsBlocked(response.plan())) return Exit::kRefused;
   session.Say("nothing was changed; start it with: drover apply " + response.plan().id());
@@ -118,6 +151,7 @@ void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
   }
   AddWaive(sub, args.waive);
   sub->add_flag("--plan", args.plan_only, "Only print the plan; start it later with drover apply");
+  if (!args.revert) AddAdminCertificateOptions(sub, args.admin);
   sub->add_flag("-y,--yes", args.yes, "Do not ask for confirmation");
   sub->add_flag("--detach", args.detach, "Start the rollout without watching it");
 }

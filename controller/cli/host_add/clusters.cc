@@ -9,9 +9,9 @@
 
 #include "common/base/files.h"
 #include "common/base/words.h"
-#include "common/crypto/crypto.h"
 #include "controller/cli/answers.h"
-#include "controller/cli/host_add/this_machine.h"
+#include "controller/cli/commands/cluster_now.h"
+#include "controller/cli/host_add/retired_nodes.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/hints.h"
 #include "controller/cli/local/login.h"
@@ -37,8 +37,9 @@ struct SeenCluster {
 
 class ClusterRegistrar {
  public:
-  ClusterRegistrar(Session& session, const std::set<std::string>& hosts)
-      : session_(session), hosts_(hosts) {}
+  ClusterRegistrar(Session& session, const std::set<std::string>& hosts,
+                   const RegisterOptions& options)
+      : session_(session), hosts_(hosts), options_(options) {}
 
   StatusOr<std::vector<ClusterResult>> RegisterAll() {
     DROVER_ASSIGN_OR_RETURN(registered_, local::RegisteredClusters(session_));
@@ -49,6 +50,9 @@ class ClusterRegistrar {
       SeenCluster cluster = std::move(queue_.front());
       queue_.pop_front();
       if (ServicesNotIn(cluster.file.members, handled).empty()) continue;
+      if (!options_.cluster.empty() &&
+          local::LocalName(registered_, cluster.file) != options_.cluster)
+        continue;
       ClusterResult& result = results.emplace_back();
       result.status = Handle(cluster, result);
       if (result.change == ClusterChange::kNone)
@@ -105,18 +109,21 @@ class ClusterRegistrar {
     }
   }
 
-  StatusOr<std::string> StorePassword(const std::string& name, const std::string& password) {
-    v1::StorePasswordRequest request;
-    request.set_name(name);
-    request.set_password(password);
-    DROVER_ASSIGN_OR_RETURN(const v1::StorePasswordResponse response,
-                            local::Ask(session_.connection().clusters(),
-                                       &v1::ClusterService::Stub::StorePassword, request));
-    return response.password_file();
+  // The owner's file may verify certificates, which discovery does not.
+  StatusOr<local::AccessError> TryLoginOf(const ClusterFile* known, SeenCluster& cluster,
+                                          const std::string& user,
+                                          const std::string& password_file) {
+    if (known == nullptr || known->is_generated) return TryLogin(cluster, user, password_file);
+    DROVER_ASSIGN_OR_RETURN(const ClusterFile file, known->WithLogin(user, password_file));
+    DROVER_ASSIGN_OR_RETURN(const v1::TryClusterAccessResponse answer, TryAccess(session_, file));
+    cluster.file.username = user;
+    return local::AccessError(answer.access_error(), answer.access_fault());
   }
 
-  void RemovePassword(const std::filesystem::path& path) {
-    if (!path.empty()) StorePassword(path.filename(), "").IgnoreError();
+  void RemovePassword(const std::string& path) {
+    ClusterFile file;
+    file.password_file = path;
+    RemoveSecrets(session_, file, nullptr);
   }
 
   StatusOr<local::Login> ReadLogin(const std::string& cluster, const std::string& user) {
@@ -134,23 +141,27 @@ class ClusterRegistrar {
     const bool has_login = known != nullptr && !known->username.empty();
     if (has_login) user = known->username;
     if (has_login && (session_.options().user.empty() || session_.options().user == user)) {
-      DROVER_ASSIGN_OR_RETURN(const auto refusal, TryLogin(cluster, user, known->password_file));
+      DROVER_ASSIGN_OR_RETURN(const auto refusal,
+                              TryLoginOf(known, cluster, user, known->password_file));
       if (refusal.text.empty()) {
         if (!session_.options().password_file.empty())
           session_.Say("The stored password for " + result.name + " works, and stays.");
         return OkStatus();
       }
+      // The options may replace a certificate that cannot be read.
+      if (refusal.fault == v1::ACCESS_FAULT_LOCAL_FILE && !options_.admin.certificate.empty())
+        return OkStatus();
       if (!refusal.IsOfLogin()) return local::ExplainRefusal(result.name, {user, ""}, refusal);
       session_.Say(result.name + " refuses the stored password of " + user + ".", Tone::kWarn);
     }
     if (!session_.options().user.empty()) user = session_.options().user;
-    // A new file, so that a wrong password never replaces one that is in use.
-    const std::string name = result.name + "-" + crypto::RandomHex(4);
     for (int prompts = 1;; ++prompts) {
       DROVER_ASSIGN_OR_RETURN(const local::Login login, ReadLogin(result.name, user));
       user = login.user;
-      DROVER_ASSIGN_OR_RETURN(result.password_file, StorePassword(name, login.password));
-      DROVER_ASSIGN_OR_RETURN(const auto refusal, TryLogin(cluster, user, result.password_file));
+      DROVER_ASSIGN_OR_RETURN(result.password_file,
+                              StoreSecret(session_, result.name, "", login.password));
+      DROVER_ASSIGN_OR_RETURN(const auto refusal,
+                              TryLoginOf(known, cluster, user, result.password_file));
       if (refusal.text.empty()) return OkStatus();
       RemovePassword(std::exchange(result.password_file, ""));
       Status error = local::ExplainRefusal(result.name, login, refusal);
@@ -164,39 +175,104 @@ class ClusterRegistrar {
   Status Handle(SeenCluster& cluster, ClusterResult& result) {
     const ClusterFile* known = local::SameCluster(registered_, cluster.file);
     result.name = local::LocalName(registered_, cluster.file);
-    // The owner's file may verify certificates, which discovery does not: its password is not used.
-    if (known == nullptr || known->is_generated) {
-      if (cluster.needs_login) DROVER_RETURN_IF_ERROR(LogIn(cluster, known, result));
-      if (const std::string error = cluster.Error().text; !error.empty()) {
-        return Unavailable("cannot examine cluster " + result.name + ": " + error +
-                           ". If it is still starting, run this command again. Otherwise complete "
-                           "and apply the file from: " +
-                           DiscoverCommand(cluster));
-      }
-      known = local::SameCluster(registered_, cluster.file);
-      result.name = local::LocalName(registered_, cluster.file);
+    const bool is_edited = known != nullptr && !known->is_generated;
+    if (is_edited ? !known->username.empty() : cluster.needs_login)
+      DROVER_RETURN_IF_ERROR(LogIn(cluster, known, result));
+    if (const std::string error = cluster.Error().text; !is_edited && !error.empty()) {
+      return Unavailable("cannot examine cluster " + result.name + ": " + error +
+                         ". If it is still starting, run this command again. Otherwise complete "
+                         "and apply the file from: " +
+                         DiscoverCommand(cluster));
     }
+    known = local::SameCluster(registered_, cluster.file);
+    result.name = local::LocalName(registered_, cluster.file);
     const v1::DiscoveredCluster& seen = cluster.discovered;
     for (int i = 0; i < std::min(seen.absent_nodes_size(), seen.absent_addresses_size()); ++i)
       result.missing[seen.absent_nodes(i)] = seen.absent_addresses(i);
-    if (PlanCluster(cluster.file, known) != ClusterChange::kNone) {
+    if (known == nullptr) {
       result.notes.assign(seen.notes().begin(), seen.notes().end());
-      return Apply(cluster.file, known, result);
+      DROVER_ASSIGN_OR_RETURN(const ClusterFile file, Generated(cluster.file, result.name));
+      DROVER_RETURN_IF_ERROR(Apply(file, result));
+    } else {
+      result.nodes = known->members.size();
+      // First, because only a cluster that answers can confirm a change of its nodes.
+      if (!result.password_file.empty()) {
+        DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
+                                known->WithLogin(cluster.file.username, result.password_file));
+        DROVER_RETURN_IF_ERROR(Apply(file, result));
+      }
     }
-    result.nodes = known->members.size();
-    if (known->is_generated && !result.password_file.empty()) {
-      DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
-                              known->WithLogin(cluster.file.username, result.password_file));
-      return Apply(file, known, result);
+    DROVER_RETURN_IF_ERROR(UpdateAdminCertificate(result));
+    return result.change == ClusterChange::kRegister ? OkStatus() : UpdateNodes(cluster, result);
+  }
+
+  [[nodiscard]] ClusterFile Registered(const std::string& name) const {
+    return *std::ranges::find(registered_, name, &ClusterFile::name);
+  }
+
+  static StatusOr<ClusterFile> Generated(const ClusterFile& found, const std::string& name) {
+    DROVER_ASSIGN_OR_RETURN(ClusterFile file, found.AsGenerated(name));
+    file.text = local::MarkGenerated(file.text, "After an edit, run drover cluster apply.");
+    return file;
+  }
+
+  Status UpdateAdminCertificate(ClusterResult& result) {
+    const ClusterFile known = Registered(result.name);
+    if (known.username.empty() && known.client_certificate.empty()) return OkStatus();
+    const bool lacks_one = known.client_certificate.empty();
+    DROVER_ASSIGN_OR_RETURN(
+        const ClusterFile file,
+        WithAdminCertificate(session_, known, options_.admin, lacks_one && !options_.yes));
+    result.stored_certificate = file.text != known.text;
+    if (result.stored_certificate) return Apply(file, result);
+    if (lacks_one)
+      result.notes.push_back(
+          "a rollback from the snapshot needs the admin certificate, and asks for it. To store it "
+          "earlier: " +
+          local::Hints(session_.env()).Rewrite("drover host add --cluster ") +
+          ShellWord(result.name));
+    return OkStatus();
+  }
+
+  Status UpdateNodes(const SeenCluster& cluster, ClusterResult& result) {
+    const ClusterFile known = Registered(result.name);
+    const bool lacks_services = !ServicesNotIn(known.members, cluster.file.members).empty() ||
+                                !ServicesNotIn(known.companions, cluster.file.companions).empty();
+    std::vector<local::ServiceRef> gone;
+    if (lacks_services) {
+      DROVER_ASSIGN_OR_RETURN(gone, FindRetiredServices(session_, known));
     }
-    const std::vector<std::string> unlisted = ServicesNotIn(cluster.file.members, known->members);
-    if (unlisted.empty()) return OkStatus();
-    return FailedPrecondition("cluster " + result.name +
-                              " keeps its registered file, because that was edited or lists nodes "
-                              "that were not found. It lacks " +
-                              ListInWords(unlisted) +
-                              ". Correct its members, and apply it; the present ones are in: " +
-                              DiscoverCommand(cluster));
+    DROVER_ASSIGN_OR_RETURN(ClusterFile file, known.WithoutServices(gone));
+    const std::vector<std::string> added = ServicesNotIn(cluster.file.members, known.members);
+    if (PlanCluster(cluster.file, &file) == ClusterChange::kUpdate) {
+      DROVER_ASSIGN_OR_RETURN(file, Generated(cluster.file, known.name));
+      if (!known.client_certificate.empty()) {
+        DROVER_ASSIGN_OR_RETURN(
+            file, file.WithAdminCertificate(known.client_certificate, known.client_key));
+      }
+    } else if (!added.empty()) {
+      // Without a login, discovery can only guess which nodes form a cluster.
+      const v1::Cluster now = FetchClusterNow(session_, known.name).value_or(v1::Cluster());
+      if (std::cmp_less(now.unlisted_nodes_size(), added.size()))
+        return FailedPrecondition(ListInWords(added) + " has not joined cluster " + known.name +
+                                  ". Once it has, run this command again");
+      DROVER_ASSIGN_OR_RETURN(file, file.WithMembers(cluster.file.members));
+    } else if (gone.empty()) {
+      return OkStatus();
+    }
+    for (const std::string& one : added) session_.Say("Cluster " + known.name + ": add " + one);
+    for (const std::string& one : ServicesNotIn(gone, {}))
+      session_.Say("Cluster " + known.name + ": remove " + one +
+                   ", which is gone and has no data that the cluster needs");
+    // Scripts have never needed --yes to add to a generated file.
+    const bool is_allowed =
+        options_.yes || (known.is_generated && gone.empty() && !session_.env().CanAsk());
+    if (!session_.Confirm("Update its cluster file?", is_allowed))
+      return FailedPrecondition("not confirmed: the nodes in the file of cluster " + known.name +
+                                " stay as they are");
+    if (!file.uses_agents && (!known.is_generated || !gone.empty()))
+      result.notes.emplace_back("its endpoints stay as they are; check them in the cluster file");
+    return Apply(file, result);
   }
 
   std::string DiscoverCommand(const SeenCluster& cluster) {
@@ -204,49 +280,26 @@ class ClusterRegistrar {
            ShellWord(cluster.discovered.name());
   }
 
-  Status Apply(const ClusterFile& found, const ClusterFile* known, ClusterResult& result) {
-    DROVER_ASSIGN_OR_RETURN(ClusterFile file, found.AsGenerated(result.name));
-    file.text = local::MarkGenerated(file.text, "After an edit, run drover cluster apply.");
-    v1::ApplyClusterRequest request;
-    request.set_file(file.text);
-    request.set_file_name("the generated file of cluster " + file.name);
-    DROVER_RETURN_IF_ERROR(local::Ask(session_.connection().clusters(),
-                                      &v1::ClusterService::Stub::ApplyCluster, request)
-                               .status());
-    result.change = known == nullptr ? ClusterChange::kRegister : ClusterChange::kUpdate;
+  Status Apply(const ClusterFile& file, ClusterResult& result) {
+    const auto known = std::ranges::find(registered_, file.name, &ClusterFile::name);
+    const bool is_new = known == registered_.end();
+    DROVER_ASSIGN_OR_RETURN(
+        const SavedClusterFile saved,
+        ApplyAndSave(session_, file, is_new ? nullptr : &*known, /*creates=*/true));
+    if (result.change == ClusterChange::kNone)
+      result.change = is_new ? ClusterChange::kRegister : ClusterChange::kUpdate;
     result.nodes = file.members.size();
-    if (known != nullptr && known->password_file != file.password_file)
-      RemovePassword(known->password_file);
-    if (const Status written = WriteCopy(file, result); !written.ok())
-      result.notes.push_back("the cluster file was not saved here: " + Message(written));
-    std::erase_if(registered_, [&](const ClusterFile& one) { return one.name == file.name; });
-    registered_.push_back(std::move(file));
-    return OkStatus();
-  }
-
-  Status WriteCopy(const ClusterFile& file, ClusterResult& result) {
-    // The controller has checked that the name is safe in a path. NAME.yaml may be a Compose file.
-    for (const char* suffix : {".yaml", ".drover.yaml"}) {
-      const std::string path = file.name + suffix;
-      std::error_code ignored;
-      const bool exists = std::filesystem::exists(std::filesystem::symlink_status(path, ignored));
-      const auto old = ClusterFile::Parse(ReadFile(path).value_or(""), path);
-      if (exists && !(old.ok() && old->is_generated && old->SharesMemberWith(file))) continue;
-      DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, file.text));
-      if (!exists) GiveToSudoUser(session_.env(), path);
-      result.path = path;
-      if (path != file.name + ".yaml")
-        result.notes.push_back(file.name +
-                               ".yaml is your own or edited, and was not updated; do not apply it "
-                               "without the members of " +
-                               path);
-      return OkStatus();
+    result.path = saved.path;
+    for (const std::string& note : saved.notes) {
+      if (std::ranges::count(result.notes, note) == 0) result.notes.push_back(note);
     }
-    return AlreadyExists(file.name + ".yaml already exists");
+    (is_new ? registered_.emplace_back() : *known) = file;
+    return OkStatus();
   }
 
   Session& session_;
   const std::set<std::string>& hosts_;
+  const RegisterOptions& options_;
   std::vector<ClusterFile> registered_;
   std::deque<SeenCluster> queue_;
   std::optional<local::Login> given_;  // from --password-file
@@ -255,8 +308,9 @@ class ClusterRegistrar {
 }  // namespace
 
 StatusOr<std::vector<ClusterResult>> RegisterClusters(Session& session,
-                                                      const std::set<std::string>& hosts) {
-  return ClusterRegistrar(session, hosts).RegisterAll();
+                                                      const std::set<std::string>& hosts,
+                                                      const RegisterOptions& options) {
+  return ClusterRegistrar(session, hosts, options).RegisterAll();
 }
 
 }  // namespace drover::cli::host_add

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "controller/cli/commands/cluster_access.h"
 #include "controller/cli/host_add/cluster_plan.h"
 #include "controller/cli/session.h"
 
@@ -20,14 +21,22 @@ struct ClusterResult {
   size_t nodes = 0;
   std::string path;           // of its file, if one was written
   std::string password_file;  // if one was stored
+  bool stored_certificate = false;
   std::map<std::string, std::string>
       missing;  // the addresses of nodes that were not found, by name
   std::vector<std::string> notes;
 };
 
+struct RegisterOptions {
+  std::string cluster;  // the only one to update; empty: all on the hosts
+  AdminCertificateArgs admin;
+  bool yes = false;
+};
+
 // Writes NAME.yaml into the working directory for each cluster that it registers or updates.
 StatusOr<std::vector<ClusterResult>> RegisterClusters(Session& session,
-                                                      const std::set<std::string>& hosts);
+                                                      const std::set<std::string>& hosts,
+                                                      const RegisterOptions& options);
 
 }  // namespace drover::cli::host_add
 

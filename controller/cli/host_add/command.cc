@@ -35,10 +35,17 @@ struct HostAddArgs {
   bool plan_only = false;
   bool yes = false;
   bool ssh_as_root = false;
+  std::string cluster;
+  AdminCertificateArgs admin;
 };
 
 Status CheckHostAddArgs(const GlobalOptions& options, const HostAddArgs& args) {
   if (options.local) return InvalidArgument("single-host mode has no other hosts: omit --local");
+  if (args.destinations.empty() && (args.cluster.empty() || args.plan_only))
+    return InvalidArgument("name the hosts, as in: drover host add USER@HOST");
+  for (const std::string& file : {args.admin.certificate, args.admin.key}) {
+    if (!file.empty() && ::access(file.c_str(), R_OK) != 0) return NotFound("cannot read " + file);
+  }
   if (args.destinations.size() > kMostDestinations)
     return InvalidArgument("too many hosts: add at most " + std::to_string(kMostDestinations) +
                            " at a time");
@@ -96,6 +103,7 @@ class HostAddition {
   }
 
   Exit Run() {
+    if (args_.destinations.empty()) return UpdateCluster();
     if (const Status status = Prepare(); !status.ok()) return session_.Fail(status);
     if (!start_) {
       if (const auto status = ReadFleet(session_, setup_.fleet); !status.ok())
@@ -157,24 +165,39 @@ class HostAddition {
     return Exit::kAborted;
   }
 
-  Exit RegisterAndFinish() {
+  Exit UpdateCluster() {
+    if (const grpc::Status found = FindCluster(session_, args_.cluster); !found.ok())
+      return session_.Fail(found);
+    if (const auto status = ReadFleet(session_, setup_.fleet); !status.ok())
+      return session_.Fail(status);
     std::set<std::string> names;
+    for (const auto& host : setup_.fleet.hosts) names.insert(host.name);
+    return RegisterAndFinish(names);
+  }
+
+  Exit RegisterAndFinish(std::set<std::string> names = {}) {
     for (const Host& host : hosts_.all) {
       if (host.status.ok()) names.insert(host.plan.name);
     }
     if (names.empty()) return Finish({});
-    StatusOr<std::vector<ClusterResult>> clusters = RegisterClusters(session_, names);
+    StatusOr<std::vector<ClusterResult>> clusters =
+        RegisterClusters(session_, names, {args_.cluster, args_.admin, args_.yes});
     if (!clusters.ok())
       return session_.Fail("cannot discover the clusters: " + Message(clusters.status()) +
                            ". Run the same command to finish");
+    if (clusters->empty() && !args_.cluster.empty())
+      return session_.Fail("no node of cluster " + args_.cluster +
+                           " runs. To see why: drover status " + args_.cluster);
     if (clusters->empty())
       session_.Say(
           "Found no running cluster that Drover can manage there. Once there is one, run this "
           "command again.",
           Tone::kWarn);
     for (ClusterResult& cluster : *clusters) {
-      if (setup_.fleet.has_standbys && !cluster.password_file.empty())
-        cluster.notes.emplace_back("copy the password file to each standby controller");
+      if (setup_.fleet.has_standbys &&
+          (!cluster.password_file.empty() || cluster.stored_certificate))
+        cluster.notes.emplace_back(
+            "copy the stored files that it names to each standby controller");
       session_.Explain(
           RenderClusterResult(cluster, local::Hints(session_.env()), session_.OutView()));
     }
@@ -221,14 +244,18 @@ void AddCommand(ArgParser& hosts, Command& selected) {
   ArgParser* add = hosts.add_subcommand(
       "add", "Install or update agents over SSH, and register the hosts' clusters");
   add->add_option("destinations", args->destinations, "HOST, USER@HOST or ssh://USER@HOST:PORT")
-      ->type_name("DESTINATION")
-      ->required();
+      ->type_name("DESTINATION");
+  add->add_option("--cluster", args->cluster,
+                  "Update only this cluster: its password, admin certificate and nodes. Needs no "
+                  "destination")
+      ->type_name("CLUSTER");
   add->add_flag("--plan", args->plan_only, "Show the plan, and change nothing");
   add->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   add->add_option("--user", args->user, "OpenSearch user (default admin)")->type_name("USER");
   add->add_option("--password-file", args->password_file,
                   "File with that user's password; - is standard input")
       ->type_name("FILE");
+  AddAdminCertificateOptions(add, args->admin);
   add->add_option("--sudo-password-file", args->sudo_password_file,
                   "File with the password for sudo on the hosts; - is standard input")
       ->type_name("FILE");

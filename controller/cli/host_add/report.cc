@@ -132,6 +132,9 @@ Lines RenderClusterResult(const ClusterResult& cluster, const local::Hints& hint
   if (!cluster.password_file.empty())
     AppendWrapped(lines, "The controller keeps the password in " + cluster.password_file, 2,
                   Tone::kPlain, view);
+  if (cluster.stored_certificate)
+    AppendWrapped(lines, "The controller keeps the admin certificate and its key.", 2, Tone::kPlain,
+                  view);
   for (const std::string& note : cluster.notes)
     AppendWrapped(lines, "Note: " + note, 2, Tone::kPlain, view);
   std::vector<std::string> missing;

@@ -31,8 +31,9 @@ local::Arguments SshArguments(const SshProgram& ssh, const std::string& destinat
       R"sh(exec /bin/sh -c 'echo @drover:login; read -r size && eval "$(head -c "$size")"')sh";
   local::Arguments arguments = ssh.command;
   // These undo settings for interactive logins. None concerns host keys.
-  arguments.insert(arguments.end(), {"-T", "-x", "-oRemoteCommand=none",
-                                     "-oClearAllForwardings=yes", "-oServerAliveInterval=15"});
+  arguments.insert(arguments.end(),
+                   {"-T", "-x", "-oRemoteCommand=none", "-oClearAllForwardings=yes",
+                    "-oServerAliveInterval=15", "-oLogLevel=INFO"});
   if (!may_prompt) arguments.emplace_back("-oBatchMode=yes");
   arguments.insert(arguments.end(), {"--", destination, kLoader});
   return arguments;

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <optional>
+#include <sstream>
 #include <utility>
 
 #include "common/base/local_state.h"
@@ -86,6 +88,66 @@ std::optional<std::pair<size_t, size_t>> FindTopLevelKey(const std::string& text
   return std::pair(begin, end - begin);
 }
 
+std::string Emitted(const YAML::Node& node) {
+  YAML::Emitter out;
+  EmitNode(out, node);
+  return out.c_str();
+}
+
+// Gives the lines of `fresh` the comments that they had in `old`: those above, and at their end.
+std::string WithCommentsOf(const std::string& old, const std::string& fresh) {
+  const auto bare = [](std::string line) {
+    line.erase(std::min(line.find(" #"), line.size()));
+    std::erase(line, ' ');
+    return line;
+  };
+  std::multimap<std::string, std::pair<std::string, std::string>> comments;
+  std::istringstream old_lines(old), fresh_lines(fresh);
+  std::string above, result;
+  for (std::string line; std::getline(old_lines, line);) {
+    if (bare(line).empty() || line.starts_with('#')) {
+      above += line + "\n";
+    } else {
+      comments.insert(
+          {bare(line),
+           {std::exchange(above, ""), line.substr(std::min(line.find(" #"), line.size()))}});
+    }
+  }
+  for (std::string line; std::getline(fresh_lines, line);) {
+    auto known = comments.extract(bare(line));
+    result += (result.empty() ? "" : "\n") +
+              (known ? known.mapped().first + line + known.mapped().second : line);
+  }
+  return result;
+}
+
+// Changes the value of one top-level key, and keeps the text of the others.
+StatusOr<ClusterFile> Edited(const ClusterFile& file, const std::string& key,
+                             const std::function<void(YAML::Node&)>& change) {
+  DROVER_ASSIGN_OR_RETURN(const ClusterFile whole, Rewritten(file, file.is_generated, change));
+  const size_t body = file.is_generated ? file.text.find('\n') + 1 : 0;
+  std::string text = file.text.substr(body);
+  const auto old = FindTopLevelKey(text, key), fresh = FindTopLevelKey(whole.text, key);
+  if (!fresh) return whole;
+  const std::string value = whole.text.substr(fresh->first, fresh->second);
+  if (old) {
+    text.replace(old->first, old->second,
+                 WithCommentsOf(text.substr(old->first, old->second), value));
+  } else {
+    text += (text.ends_with('\n') ? "" : "\n") + value + "\n";
+  }
+  // Anchors can join the keys.
+  const auto contents = [](const std::string& yaml) {
+    return yaml::ReadAs<std::string>(yaml, "", &Emitted).value_or("");
+  };
+  if (contents(text) != contents(whole.text)) return whole;
+  if (file.is_generated) {
+    const size_t advice = HeaderFor("").size();
+    text = MarkGenerated(text, file.text.substr(advice, body - advice - 1));
+  }
+  return ClusterFile::Parse(text, "cluster " + file.name);
+}
+
 }  // namespace
 
 std::string MarkGenerated(const std::string& text, const std::string& advice) {
@@ -109,6 +171,9 @@ StatusOr<ClusterFile> ClusterFile::Parse(const std::string& text, const std::str
     file.port = ValueAt(ValueAt(root, "endpoints"), "port").as<int>(0);
     file.username = TextAt(ValueAt(root, "auth"), "username");
     file.password_file = TextAt(ValueAt(root, "auth"), "password_file");
+    file.client_certificate = TextAt(ValueAt(root, "tls"), "client_certificate");
+    file.client_key = TextAt(ValueAt(root, "tls"), "client_key");
+    file.uses_agents = ValueAt(root, "endpoints").IsMap();
     file.has_repository = !TextAt(ValueAt(root, "snapshot"), "repository").empty();
     file.is_service = TextAt(root, "kind") == "service";
     file.is_generated = IsGenerated(text);
@@ -147,20 +212,46 @@ StatusOr<ClusterFile> ClusterFile::AsGenerated(const std::string& new_name) cons
 
 StatusOr<ClusterFile> ClusterFile::WithLogin(const std::string& user,
                                              const std::string& password_path) const {
-  return Rewritten(*this, is_generated, [&](YAML::Node& root) {
+  return Edited(*this, "auth", [&](YAML::Node& root) {
     root["auth"]["username"] = user;
     root["auth"]["password_file"] = password_path;
   });
 }
 
+StatusOr<ClusterFile> ClusterFile::WithAdminCertificate(const std::string& certificate,
+                                                        const std::string& key) const {
+  return Edited(*this, "tls", [&](YAML::Node& root) {
+    root["tls"]["client_certificate"] = certificate;
+    root["tls"]["client_key"] = key;
+  });
+}
+
 StatusOr<ClusterFile> ClusterFile::WithMembers(const std::vector<ServiceRef>& more) const {
-  return Rewritten(*this, is_generated, [&](YAML::Node& root) {
+  return Edited(*this, "members", [&](YAML::Node& root) {
     for (const ServiceRef& one : more) {
       if (std::ranges::count(members, one) > 0) continue;
-      root["members"].push_back(std::map<std::string, std::string>{
+      YAML::Node entry(std::map<std::string, std::string>{
           {"host", one.host}, {"project", one.project}, {"service", one.service}});
+      entry.SetStyle(YAML::EmitterStyle::Flow);
+      root["members"].push_back(entry);
     }
   });
+}
+
+StatusOr<ClusterFile> ClusterFile::WithoutServices(const std::vector<ServiceRef>& gone) const {
+  ClusterFile file = *this;
+  for (const auto& list : {std::pair("members", &members), std::pair("companions", &companions)}) {
+    const std::vector<ServiceRef>& services = *list.second;
+    if (std::ranges::find_first_of(services, gone) == services.end()) continue;
+    const auto remove = [&](YAML::Node& root) {
+      for (size_t i = services.size(); i-- > 0;) {
+        if (std::ranges::count(gone, services[i]) > 0) root[list.first].remove(i);
+      }
+      if (root[list.first].size() == 0) root.remove(list.first);
+    };
+    DROVER_ASSIGN_OR_RETURN(file, Edited(file, list.first, remove));
+  }
+  return file;
 }
 
 StatusOr<ClusterFile> ClusterFile::OnLocalHost() const {

@@ -29,6 +29,8 @@ struct ClusterFile {
   int port = 0;                     // of `endpoints: {via: agents}`; 0 if it names none
   std::string username;
   std::string password_file;
+  std::string client_certificate, client_key;
+  bool uses_agents = false;  // as its endpoints
   bool has_repository = false;
   bool is_service = false;
   // Written by Drover and not edited since, so it may be replaced.
@@ -43,10 +45,15 @@ struct ClusterFile {
   // file is not written with one key per line.
   StatusOr<ClusterFile> WithNodesOf(const ClusterFile& found) const;
 
-  // Each returns a copy whose text is written again, without its comments.
+  // A copy whose text is written again, without its comments.
   StatusOr<ClusterFile> AsGenerated(const std::string& new_name) const;
+  // These keep the other lines as WithNodesOf does, and a generated file stays one.
   StatusOr<ClusterFile> WithLogin(const std::string& user, const std::string& password_path) const;
+  StatusOr<ClusterFile> WithAdminCertificate(const std::string& certificate,
+                                             const std::string& key) const;
   StatusOr<ClusterFile> WithMembers(const std::vector<ServiceRef>& more) const;
+  // Removes them from `members` and from `companions`.
+  StatusOr<ClusterFile> WithoutServices(const std::vector<ServiceRef>& gone) const;
   // Names the local agent as the host of every service. Fails if the file names several hosts.
   StatusOr<ClusterFile> OnLocalHost() const;
 };

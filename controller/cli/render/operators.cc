@@ -65,7 +65,7 @@ Lines RenderNewOperator(const v1::Operator& made, const std::string& path, const
                     ". Keep this file secret: it contains the private key, the certificate and the "
                     "controller's address. To use it on another machine:",
                 0, Tone::kPlain, view);
-  out.emplace_back("  DROVER_CERTIFICATE=" + path + " drover status");
+  out.emplace_back("  drover status --certificate " + path);
   return out;
 }
 

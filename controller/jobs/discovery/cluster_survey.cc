@@ -35,8 +35,10 @@ void Keep(const EndpointView& answer, Tried* tried) {
   tried->best = answer;
   tried->access = access;
   if (access == Access::kSilent && answer.error.empty()) {
-    tried->best.error = answer.url + ": the endpoint belongs to node " + answer.node_name +
-                        " of a cluster that has not formed, or another one";
+    tried->best.error =
+        answer.url + ": the endpoint belongs to node " + answer.node_name +
+        (answer.cluster_uuid == rollout::kNoClusterUuid ? ", which has no cluster manager"
+                                                        : " of another cluster");
   }
 }
 

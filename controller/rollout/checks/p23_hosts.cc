@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "common/base/capabilities.h"
+#include "controller/model/update_command.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -9,8 +10,11 @@ namespace drover::rollout {
 namespace {
 
 // Where the member's service was not found at all.
-Problem NotSeen(const Match& match) {
+Problem NotSeen(const CheckInput& in, const Match& match) {
   const std::string& host = match.spec->host;
+  if ((match.host == nullptr || !match.host->known) && match.node == nullptr)
+    return {match.problem, JoinAgent(host) + "; if it is gone for good, remove its nodes: " +
+                               UpdateClusterCommand(in.spec.name)};
   if (match.host == nullptr || !match.host->connected) return {match.problem, JoinAgent(host)};
   if (match.project == nullptr) {
     return {match.problem, "correct members in the cluster file; drover host show " + host +
@@ -38,7 +42,7 @@ Problem HostProblem(const HostView& host) {
 }
 
 Problem MemberProblem(const CheckInput& in, const Match& match) {
-  if (match.service == nullptr || !match.host->connected) return NotSeen(match);
+  if (match.service == nullptr || !match.host->connected) return NotSeen(in, match);
   Problem problem = HostProblem(*match.host);
   return problem.empty() ? ContainerProblem(in, match) : problem;
 }

@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/model/update_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/restore.h"
@@ -9,9 +10,10 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kNameIt[] =
-    "set it in the cluster file: tls: {client_certificate, client_key}, with absolute paths; then "
-    "run drover cluster apply FILE";
+std::string HowToStoreCertificate(const ClusterSpec& spec) {
+  if (!IsOnLocalHost(spec)) return "to store it now: " + UpdateClusterCommand(spec.name);
+  return "set it in the cluster file: tls: {client_certificate, client_key}, with absolute paths";
+}
 
 // What only the way back from the snapshot needs it for is no reason to refuse an upgrade.
 Finding OfTheWayBack(const CheckInput& in) {
@@ -27,12 +29,12 @@ Finding OfTheWayBack(const CheckInput& in) {
                       "a rollback from the snapshot needs its subject in "
                       "plugins.security.authcz.admin_dn of every node");
   }
-  return Warn((certificate.empty() ? "the cluster file has no admin certificate"
-                                   : certificate + " is not an admin certificate") +
-                  ": without one, protected indexes (.opendistro_security, "
-                  "plugins.security.system_indices) cannot be restored, so a rollback from the "
-                  "snapshot (tier 3) is impossible",
-              kNameIt);
+  const bool is_asked_later = certificate.empty() && IsOnLocalHost(in.spec);
+  return Warn("a rollback from the snapshot needs the admin certificate, " +
+                  (certificate.empty() ? "which Drover does not have"
+                                       : "and " + certificate + " is not one"),
+              is_asked_later ? "keep its files ready: the rollback asks for them"
+                             : HowToStoreCertificate(in.spec));
 }
 
 Finding RunP30(const CheckInput& in) {
@@ -49,7 +51,7 @@ Finding RunP30(const CheckInput& in) {
   const std::string& certificate = in.spec.tls.client_certificate;
   if (certificate.empty()) {
     return Block(Join(guarded) + " must be reindexed, which requires the admin certificate",
-                 kNameIt);
+                 HowToStoreCertificate(in.spec));
   }
   const std::optional<bool>& admin = in.world.inspection.admin;
   if (!admin) {

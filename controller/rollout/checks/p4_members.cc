@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/model/update_command.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -30,6 +31,15 @@ Finding JudgeMixedVersions(const CheckInput& in, std::vector<std::string> versio
                    " --own-backup NAME --reason TEXT");
 }
 
+// One that is not enrolled, while the cluster has no node that may be its; empty if there is none.
+std::string RetiredHost(const CheckInput& in) {
+  const auto match = std::ranges::find_if(
+      in.matches, [](const Match& one) { return one.host == nullptr || !one.host->known; });
+  return match == in.matches.end() || !UnmatchedNodes(in.matches, in.world.cluster).empty()
+             ? ""
+             : match->spec->host;
+}
+
 Finding RunP4(const CheckInput& in) {
   std::vector<std::string> problems;
   bool any_away = false;
@@ -48,11 +58,14 @@ Finding RunP4(const CheckInput& in) {
           Join(problems) + "; " + stopped.what,
           "if you have removed the node, correct members in the cluster file; " + stopped.remedy);
     }
+    const std::string revoked = RetiredHost(in);
     return Block(
         Join(problems),
-        any_away ? "start the agent on each host that is not connected; see drover host ls"
-                 : "correct members (node: NAME maps a service to its node) and apply the "
-                   "cluster file again; for a host without an agent: drover host add USER@HOST");
+        !revoked.empty() ? "to remove the nodes of " + revoked +
+                               " from the cluster: " + UpdateClusterCommand(in.spec.name)
+        : any_away ? "start the agent on each host that is not connected; see drover host ls"
+                   : "correct members (node: NAME maps a service to its node) and apply the "
+                     "cluster file again; for a host without an agent: drover host add USER@HOST");
   }
   std::set<std::string> versions;
   for (const NodeView& node : in.world.cluster.nodes) versions.insert(node.version);

@@ -10,6 +10,7 @@
 #include "controller/rollout/checks/recreate.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/membership.h"
+#include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/snapshots/restore_obstacles.h"
 #include "controller/rollout/rollback/restore_check.h"
@@ -210,19 +211,25 @@ Finding JoinsTheOldCluster(const Plan& plan, const World& world) {
   return Pass("no node would bootstrap a cluster of its own");
 }
 
-std::string HowToAddAdminCertificate(const Plan& plan, const World& world) {
+Finding LackOfAdminCertificate(const Plan& plan, const World& world) {
   std::string remedy =
-      "set tls.client_certificate and tls.client_key in the cluster file, with absolute paths "
-      "that the controller's user can read, then run drover cluster apply FILE";
+      "add --admin-certificate FILE --admin-key FILE, or run the command on a terminal. Its "
+      "subject is in plugins.security.authcz.admin_dn";
+  const bool is_demo = std::ranges::any_of(world.cluster.endpoints, [](const EndpointView& one) {
+    return one.certificate_issuer.find("Example Com Inc. Root CA") != std::string::npos;
+  });
   for (const PlannedMember& member : plan.members) {
     const ServiceView* service = world.Service(member.host, member.project, member.service);
-    if (service == nullptr || !service->container) continue;
+    if (!is_demo || service == nullptr || !service->container) continue;
     const std::string config = service->container->name + ":/usr/share/opensearch/config/";
-    return remedy + ". To copy the files of the demo configuration, run on " + member.host +
-           ": docker cp " + ShellWord(config + "kirk.pem") + " . && docker cp " +
-           ShellWord(config + "kirk-key.pem") + " .";
+    remedy += ". To copy the files of the demo configuration, run on " + member.host +
+              ": docker cp " + ShellWord(config + "kirk.pem") + " . && docker cp " +
+              ShellWord(config + "kirk-key.pem") + " .";
+    break;
   }
-  return remedy;
+  Finding finding = Block(kNeedsAdminCertificate, remedy);
+  finding.needs_admin_certificate = true;
+  return finding;
 }
 
 Finding NodesMatchTheCluster(const Plan& plan, const World& world) {
@@ -251,9 +258,16 @@ Finding NewClusterForms(const Plan& plan, const World& world) {
   if (const Problem problem = BootstrapProblem(plan, world); !problem.empty()) {
     return Block(problem.what, problem.remedy);
   }
-  if (LacksAdminCertificate(plan.spec))
-    return Block(kNeedsAdminCertificate, HowToAddAdminCertificate(plan, world));
+  if (LacksAdminCertificate(plan.spec)) return LackOfAdminCertificate(plan, world);
   return Pass("every cluster manager can bootstrap a new cluster");
+}
+
+Finding SourceHolds(const Plan& plan, const World& world) {
+  const std::vector<std::string> remote = RemoteBackedIndexes(world.cluster);
+  if (plan.undo->tier != 2 || remote.empty()) return WayHolds(plan, world);
+  return Block(
+      "index " + Join(remote) + " uses remote-backed storage, which a volume backup cannot restore",
+      "roll back from the snapshot, with --tier 3");
 }
 
 // The checks that ask the cluster accept less of one that is down. This one may be running.
@@ -293,7 +307,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
       Result("B1", "Agent connections", AgentsConnected(plan, world)),
       Result("B2", "Host policies", HostsAllow(plan, world)),
       Result("B3", "Other rollouts", NoOtherRollout(world)),
-      Result("B4", "Rollback source", WayHolds(plan, world)),
+      Result("B4", "Rollback source", SourceHolds(plan, world)),
   };
   if (plan.undo->tier == 1) {
     results.push_back(

@@ -191,5 +191,20 @@ TEST(ClusterPlanTest, AFileIsUpdatedOnlyIfItIsGeneratedAndLosesNothing) {
   EXPECT_EQ(PlanCluster(found, &registered), ClusterChange::kNone);
 }
 
+TEST(ClusterFileEditTest, KeepsTheOwnersLinesAndComments) {
+  const std::string head =
+      "# ours\nname: search\nrules: {join_timeout: 20m}   # slow disks\nmembers:\n"
+      "  # rack 1\n  - {host: a, project: p, service: s, node: one}  # old\n";
+  local::ClusterFile file =
+      local::ClusterFile::Parse(head + "  - {host: b, project: p, service: s}\n", "").value();
+  file = file.WithMembers({{"c", "p", "s"}}).value().WithoutServices({{"b", "p", "s"}}).value();
+  file = file.WithAdminCertificate("/c.pem", "/k.pem").value();
+  EXPECT_EQ(file.text, head.substr(0, head.size() - 8) +
+                           " # old\n  - {host: c, project: p, service: s}\n"
+                           "tls:\n  client_certificate: /c.pem\n  client_key: /k.pem\n");
+  EXPECT_FALSE(file.is_generated);
+  EXPECT_TRUE(file.AsGenerated("search").value().WithLogin("admin", "/p").value().is_generated);
+}
+
 }  // namespace
 }  // namespace drover::cli::host_add

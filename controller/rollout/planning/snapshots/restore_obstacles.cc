@@ -84,10 +84,8 @@ std::vector<std::string> FindRestoreObstacles(const Plan& upgrade, const World& 
                                         SecretProblem(upgrade, world).what};
   std::erase(obstacles, "");
   const ClusterSpec& spec = upgrade.spec;
-  if (LacksAdminCertificate(spec)) {
-    obstacles.push_back(std::string(kNeedsAdminCertificate) + " in the cluster file");
-  } else if (!spec.tls.client_certificate.empty() && world.inspection.admin != true &&
-             std::ranges::any_of(world.cluster.indices, NeedsAdmin, &IndexView::name)) {
+  if (!spec.tls.client_certificate.empty() && world.inspection.admin != true &&
+      std::ranges::any_of(world.cluster.indices, NeedsAdmin, &IndexView::name)) {
     obstacles.push_back("the cluster has not accepted " + spec.tls.client_certificate +
                         " as an admin certificate");
   }

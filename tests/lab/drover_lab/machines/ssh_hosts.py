@@ -103,29 +103,29 @@ def trust(name: str) -> None:
     CONTROL.sh(f"echo {name},{address(name)} {key} >> /home/owner/.ssh/known_hosts")
 
 
-def start_cluster(directories: dict[str, str] | None = None) -> specs.Spec:
+def start_cluster(directories: dict[str, str] | None = None, version: str = OLD) -> specs.Spec:
     """Three secured nodes with a snapshot repository. `directories` replaces /srv/search on some hosts."""
     if CLUSTER in (spec.name for spec in specs.all_specs()):
         raise LabError(f"the lab has a cluster {CLUSTER} already: remove it with `lab down --cluster {CLUSTER}`")
     with exclusive():
-        secured.ensure([OLD, NEW])
-    spec = specs.plan(CLUSTER, OLD, [HOST], len(NODES), "256m", "plain", specs.MAX_PORT_OFFSET, secured.REPOSITORY)
+        secured.ensure([version, OLD, NEW])
+    spec = specs.plan(CLUSTER, version, [HOST], len(NODES), "256m", "plain", specs.MAX_PORT_OFFSET, secured.REPOSITORY)
     specs.save(spec)
     secured.make_certificates(CLUSTER, [settings.host_address(HOST)], days=365)
     os.chown(settings.SNAPSHOTS / NETWORK, secured.NODE_USER, secured.NODE_USER)
-    each(lambda name: _start_node(name, (directories or {}).get(name, "/srv/search")), NODES)
+    each(lambda name: start_node(name, (directories or {}).get(name, "/srv/search"), version), NODES)
     clusters.wait_complete(spec, 600)
     secured.make_user(spec.client)
     spec.client.call("PUT", f"/_snapshot/{specs.REPOSITORY}", {"type": "fs", "settings": {"location": "/snap"}})
     return spec
 
 
-def _start_node(name: str, directory: str) -> None:
+def start_node(name: str, directory: str, version: str) -> None:
     environment = (
-        f"cluster.name={CLUSTER}", f"node.name=os-{NODES.index(name) + 1}", f"network.publish_host={address(name)}",
+        f"cluster.name={CLUSTER}", f"node.name=os-{NAMES.index(name) + 1}", f"network.publish_host={address(name)}",
         f"discovery.seed_hosts={','.join(map(address, NODES))}", "cluster.initial_cluster_manager_nodes=os-1,os-2,os-3",
         "path.repo=/snap", "DISABLE_INSTALL_DEMO_CONFIG=true", "OPENSEARCH_JAVA_OPTS=-Xms256m -Xmx256m", *secured.NODE_SETTINGS)
-    project = PROJECT.format(cluster=CLUSTER, image=images.reference(OLD, secured.REPOSITORY),
+    project = PROJECT.format(cluster=CLUSTER, image=images.reference(version, secured.REPOSITORY),
                              environment="".join(f"      - {line}\n" for line in environment))
     host = machine(name)
     host.sh(f"mkdir -p {shlex.quote(directory)}")

@@ -1,0 +1,53 @@
+#include "controller/cli/host_add/retired_nodes.h"
+
+#include <algorithm>
+#include <utility>
+#include "common/base/words.h"
+#include "common/rpc/channel.h"
+#include "controller/cli/answers.h"
+#include "controller/cli/commands/cluster_now.h"
+#include "controller/cli/commands/commands.h"
+#include "controller/cli/host_add/cluster_plan.h"
+
+namespace drover::cli::host_add {
+
+StatusOr<std::vector<local::ServiceRef>> FindRetiredServices(Session& session,
+                                                             const local::ClusterFile& file) {
+  v1::ListHostsResponse hosts;
+  DROVER_RETURN_IF_ERROR(
+      rpc::FromGrpc(AllHosts(session.connection(), session.Patience(), true, hosts)));
+  const auto is_enrolled = [&hosts](const std::string& name) {
+    return std::ranges::any_of(hosts.hosts(), [&name](const v1::Host& host) {
+      return host.name() == name && !host.revoked();
+    });
+  };
+  const v1::Cluster cluster = FetchClusterNow(session, file.name).value_or(v1::Cluster());
+  std::vector<local::ServiceRef> gone;
+  for (const v1::ClusterMember& node : cluster.members()) {
+    const v1::MemberRef& place = node.member();
+    if (node.node_id().empty() && (!is_enrolled(place.host()) || node.health().lacks_container()))
+      gone.push_back({place.host(), place.project(), place.service()});
+  }
+  const bool has_left =
+      std::cmp_less_equal(cluster.nodes_size(), file.members.size() - gone.size());
+  const v1::ClusterVerdict& verdict = cluster.verdict();
+  const bool has_all_data = cluster.health() == "green" ||
+                            (cluster.health() == "yellow" && verdict.has_single_copy_shards() &&
+                             verdict.single_copy_shards() == 0);
+  if (!gone.empty() && !(has_left && has_all_data)) {
+    session.Say(ListInWords(ServicesNotIn(gone, {})) + " stays in the cluster file, because " +
+                    file.name +
+                    (cluster.health().empty() ? " does not answer"
+                     : has_left ? " is " + cluster.health() + ", and may still need its data"
+                                : " may still have that node") +
+                    ".",
+                Tone::kWarn);
+    gone.clear();
+  }
+  for (const local::ServiceRef& companion : file.companions) {
+    if (!is_enrolled(companion.host)) gone.push_back(companion);
+  }
+  return gone;
+}
+
+}  // namespace drover::cli::host_add
