@@ -19,6 +19,7 @@ namespace fs = std::filesystem;
 // Its links are examples.
 constexpr std::string_view kTemplate = "docs/adr/template.md";
 constexpr std::string_view kRules = "docs/internals/opensearch-rules.md";
+constexpr std::string_view kChecks = "docs/checks/README.md";
 
 struct Link {
   std::string page;    // relative to the root of the tree
@@ -141,7 +142,7 @@ TEST(DocsLintTest, APageThatIsNamedIsThere) {
   }
 }
 
-// "P1" of "| [P1](checks/P1.md) | …" and of "| P1 | …"; empty where the line is no such row.
+// "P1" of "| [P1](README.md#p1) | …" and of "| P1 | …"; empty where the line is no such row.
 std::string CheckOfRow(const std::string& line) {
   if (!line.starts_with("| P") && !line.starts_with("| [P")) return "";
   const size_t begin = line.find('P');
@@ -155,10 +156,28 @@ TEST(DocsLintTest, EachCheckHasItsRowInTheRulesOfOpenSearch) {
     for (const std::string& line : page->lines) rows.insert(CheckOfRow(line));
   }
   for (const SourceFile* page : Pages()) {
-    if (!page->path.starts_with("docs/checks/P")) continue;
-    const std::string check = fs::path(page->path).stem().string();
-    EXPECT_TRUE(rows.contains(check))
-        << kRules << " does not say what " << check << " reads, and what decides it";
+    if (page->path != kChecks) continue;
+    for (const std::string& line : page->lines) {
+      if (!line.starts_with("### P")) continue;
+      const std::string check = line.substr(4);
+      EXPECT_TRUE(rows.contains(check))
+          << kRules << " does not say what " << check << " reads, and what decides it";
+    }
+  }
+}
+
+// Packages and the archive have the README and the manual, without these two directories.
+bool IsInternal(const std::string& path) {
+  return path.starts_with("docs/internals") || path.starts_with("docs/adr");
+}
+
+TEST(DocsLintTest, NoShippedPageLinksToInternals) {
+  for (const SourceFile* page : Pages()) {
+    const bool is_manual = page->path == "README.md" || page->path.starts_with("docs/");
+    if (!is_manual || IsInternal(page->path)) continue;
+    for (const Link& link : LinksOf(*page)) {
+      EXPECT_FALSE(IsInternal(link.page)) << link.at << ": " << link.page << " is not shipped";
+    }
   }
 }
 

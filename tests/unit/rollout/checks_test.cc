@@ -5,10 +5,9 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <fstream>
-#include <set>
-#include <sstream>
+#include <map>
+#include <string>
 
 #include "tests/unit/rollout/world_builder.h"
 
@@ -102,34 +101,35 @@ TEST(ChecksTest, MissingFactsOfOneNodeAreNoPass) {
     testing::ExpectNotChecked(RunOne(id, world), "");
 }
 
-std::string Page(const std::string& name) {
-  std::ifstream file(std::string(DROVER_SOURCE_DIR "/docs/checks/") + name);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
-
-TEST(CheckPagesTest, EachCheckHasItsPage) {
-  for (const CheckDefinition& check : CheckDefinitions()) {
-    const std::string page = Page(check.id + ".md");
-    EXPECT_THAT(page, StartsWith("# " + check.id + ": " + check.title + "\n"));
-    if (!check.not_waivable.empty()) {
-      EXPECT_THAT(page, HasSubstr("cannot be waived")) << check.id;
+// The text below each "### ID" heading of the manual's page of checks, by ID.
+std::map<std::string, std::string> ManualSections() {
+  std::ifstream file(DROVER_SOURCE_DIR "/docs/checks/README.md");
+  std::map<std::string, std::string> sections;
+  std::string id;
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with("#")) {
+      id = line.starts_with("### ") ? line.substr(4) : std::string();
+    } else if (!id.empty() && !line.empty()) {
+      sections[id] += line + " ";
     }
-    const std::string row = "| [" + check.id + "](" + check.id + ".md) | " + check.title + " | " +
-                            (check.not_waivable.empty() ? "yes" : "no") + " |";
-    EXPECT_THAT(Page("README.md"), HasSubstr(row));
+  }
+  return sections;
+}
+
+TEST(CheckManualTest, EachCheckHasItsSection) {
+  std::map<std::string, std::string> sections = ManualSections();
+  for (const CheckDefinition& check : CheckDefinitions()) {
+    const std::string& text = sections[check.id];
+    EXPECT_THAT(text, StartsWith("**" + check.title + ".** ")) << check.id;
+    const bool says_waivable = text.find("cannot be waived") == std::string::npos;
+    EXPECT_EQ(says_waivable, check.not_waivable.empty()) << check.id;
   }
 }
 
-TEST(CheckPagesTest, EachPageHasItsCheck) {
-  std::set<std::string> pages;
-  for (const auto& entry : std::filesystem::directory_iterator(DROVER_SOURCE_DIR "/docs/checks")) {
-    pages.insert(entry.path().filename().string());
-  }
-  EXPECT_EQ(pages.erase("README.md"), 1u);
-  for (const CheckDefinition& check : CheckDefinitions()) pages.erase(check.id + ".md");
-  EXPECT_THAT(pages, ::testing::IsEmpty());
+TEST(CheckManualTest, EachSectionHasItsCheck) {
+  std::map<std::string, std::string> sections = ManualSections();
+  for (const CheckDefinition& check : CheckDefinitions()) sections.erase(check.id);
+  EXPECT_THAT(sections, ::testing::IsEmpty());
 }
 
 PlanRequest Waiving(const std::string& check) {

@@ -1,5 +1,5 @@
 // Products that use or contain OpenSearch, and the versions that their manuals allow
-// (docs/checks/P50.md has the table for a person).
+// (P50 in docs/checks/README.md has the table for a person).
 #ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_APPLICATIONS_H_
 #define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_APPLICATIONS_H_
 
