@@ -13,9 +13,10 @@ function(drover_install component)
   install(${ARGN} COMPONENT archive)
 endfunction()
 
-# Each package has the whole manual, because its pages refer to one another.
+# Each package has the whole manual, because its pages refer to one another. Internals are for contributors.
 function(drover_install_manual name)
-  install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION share/doc/${name} ${ARGN} FILES_MATCHING PATTERN "*.md")
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION share/doc/${name} ${ARGN} FILES_MATCHING PATTERN "*.md"
+          PATTERN adr EXCLUDE PATTERN internals EXCLUDE)
   install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/${name} ${ARGN})
 endfunction()
 
