@@ -12,7 +12,7 @@ namespace {
 
 using FieldName = std::vector<std::string>;
 
-// What may differ, as extended fnmatch patterns. docs/internals/containers.md has the reasons.
+// What may differ, as extended fnmatch patterns. docs/internals/containers.md has the same table.
 constexpr const char* kExceptions[] = {
     // Compared separately, by image ID and by mounted directory.
     "Config.@(Image|Volumes.*)", "HostConfig.@(Binds|Mounts)",
