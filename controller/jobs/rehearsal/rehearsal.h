@@ -1,5 +1,5 @@
 // A rehearsal of an upgrade: a part of a snapshot restored into a throw-away node of the target
-// version, on a host that holds a member (docs/how-to/rehearsal.md). Decided from what was
+// version, on a host that holds a member (docs/how-to/major-versions.md). Decided from what was
 // seen, before anything starts.
 #ifndef DROVER_CONTROLLER_JOBS_REHEARSAL_REHEARSAL_H_
 #define DROVER_CONTROLLER_JOBS_REHEARSAL_REHEARSAL_H_
