@@ -4,6 +4,7 @@
 #define DROVER_COMMON_ARGS_HELP_FORMATTER_H_
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,8 @@ class HelpFormatter : public CLI::Formatter {
     std::string positionals;
     for (const CLI::Option* option : app->get_options()) {
       if (!option->get_positional()) continue;
-      usage += " " + make_option_usage(option);
+      const std::string word = ValueName(option) + (option->get_expected_max() > 1 ? "..." : "");
+      usage += option->get_required() ? " " + word : " [" + word + "]";
       if (!option->get_group().empty()) positionals += OptionRow(option);
     }
     std::string commands;
@@ -27,7 +29,7 @@ class HelpFormatter : public CLI::Formatter {
     if (!commands.empty())
       usage += app->get_require_subcommand_min() > 0 ? " SUBCOMMAND" : " [SUBCOMMAND]";
     const std::string footer = app->get_footer();
-    return app->get_description() + "\n" + usage + "\n" + Section("Positionals", positionals) +
+    return app->get_description() + "\n" + usage + "\n" + Section("Arguments", positionals) +
            OptionSections(app) + Section("Subcommands", commands) + "\n" +
            (footer.empty() ? "" : footer + "\n");
   }
@@ -35,6 +37,16 @@ class HelpFormatter : public CLI::Formatter {
  private:
   static std::string Section(const std::string& heading, const std::string& rows) {
     return rows.empty() ? "" : "\n" + heading + ":\n" + rows;
+  }
+
+  // CLI11 appends the checks to the type: "STRATEGY:{rolling,full}".
+  static std::string ValueName(const CLI::Option* option) {
+    std::string name = option->get_type_name();
+    const size_t choices = name.find(":{");
+    if (choices == std::string::npos) return name.substr(0, name.find(':'));
+    name = name.substr(choices + 2, name.find('}') - choices - 2);
+    std::ranges::replace(name, ',', '|');
+    return name;
   }
 
   static std::string Row(const std::string& term, const std::string& description) {
@@ -51,8 +63,14 @@ class HelpFormatter : public CLI::Formatter {
   }
 
   std::string OptionRow(const CLI::Option* option) const {
-    return Row(make_option_name(option, option->get_positional()) + make_option_opts(option),
-               option->get_description());
+    std::string term = option->get_positional() ? "" : make_option_name(option, false);
+    std::string description = option->get_description();
+    if (option->get_items_expected_max() > 0) term += (term.empty() ? "" : " ") + ValueName(option);
+    if (!option->get_default_str().empty())
+      description += " (default " + option->get_default_str() + ")";
+    if (!option->get_envname().empty()) description += " (variable " + option->get_envname() + ")";
+    if (option->get_required() && !option->get_positional()) description += " (required)";
+    return Row(term, description);
   }
 
   std::string OptionSections(const CLI::App* app) const {

@@ -120,7 +120,7 @@ void AcceptYesEverywhere(ArgParser& app) {
 }
 
 void AddExamples(ArgParser& app, const std::string& command) {
-  app.footer(ExampleFooter(command));
+  app.footer(ExampleFooter(command) + (command == "drover" ? "\n\n" + ReferenceSections() : ""));
   for (ArgParser* sub : app.Subcommands()) {
     AddExamples(*sub, command + " " + sub->get_name());
   }
@@ -143,6 +143,16 @@ std::string UnknownOption(const ArgParser& app, const ArgParser& at) {
   return "";
 }
 
+// For a word that is no command of the program itself, but that people expect to be one.
+std::string CommandMeantBy(const ArgParser& app, const std::string& word) {
+  if (word == "update") return "upgrade";
+  if (word == "list" || word == "ls" || word == "show") return "status";
+  for (const char* group : {"rollout", "cluster", "host"}) {
+    if (app.get_subcommand(group)->get_subcommand(word) != nullptr) return group + (" " + word);
+  }
+  return "";
+}
+
 std::string Suggestion(ArgParser& app) {
   const ArgParser* at = &app.Innermost();
   std::vector<std::string> known;
@@ -153,8 +163,10 @@ std::string Suggestion(ArgParser& app) {
   for (const std::string& word : app.Unused()) {
     if (word.empty() || word[0] == '-') continue;
     std::string text = "unknown command `" + word + "`";
-    const std::string nearest = Nearest(word, known);
+    std::string nearest = at == &app ? CommandMeantBy(app, word) : "";
+    if (nearest.empty()) nearest = Nearest(word == "list" ? "ls" : word, known);
     if (!nearest.empty()) return text + "; did you mean `" + nearest + "`?";
+    if (at == &app) return text;
     for (size_t i = 0; i < known.size(); ++i)
       text += (i == 0 ? "; expected one of " : ", ") + known[i];
     return text;
@@ -162,30 +174,51 @@ std::string Suggestion(ArgParser& app) {
   return UnknownOption(app, *at);
 }
 
-Exit ExplainParseError(ArgParser& app, const ParseStop& stop, Environment& env) {
-  if (stop.kind == ParseStop::Kind::kHelpOrVersion) {
-    *env.out << stop.text;
-    return Exit::kOk;
+// Empty unless the command lacks the cluster that it requires.
+std::string MissingCluster(const ArgParser& at, const std::string& command) {
+  for (const ArgOption* option : at.Options()) {
+    if (option->IsPositional() && option->TypeName() == "CLUSTER" && option->count() == 0)
+      return "name a cluster, or a project's directory on this host: " + command + " .";
   }
+  return "";
+}
+
+Exit ExplainParseError(ArgParser& app, const ParseStop& stop, bool wants_whole_help,
+                       Environment& env) {
   const ArgParser* at = &app.Innermost();
-  const bool may_mean_to =
-      stop.kind == ParseStop::Kind::kMisplacedVersion && at->get_option("--to") != nullptr;
-  const std::string suggestion =
-      may_mean_to ? stop.text + "; did you mean `--to`?" : Suggestion(app);
-  // `drover`, or `drover cluster`: what there is below it is the question.
-  const bool lacks_something = stop.kind == ParseStop::Kind::kMissingArgument;
-  if (suggestion.empty() && lacks_something && at->RequiresSubcommand()) {
-    *env.err << app.help();
-    return Exit::kError;
-  }
   std::string command = "drover";
   for (const ArgParser* sub = &app; sub != at;) {
     sub = sub->ParsedSubcommand();
     command += " " + sub->get_name();
   }
+  const bool may_mean_to =
+      stop.kind == ParseStop::Kind::kMisplacedVersion && at->get_option("--to") != nullptr;
+  std::string suggestion = may_mean_to ? stop.text + "; did you mean `--to`?" : Suggestion(app);
+  if (stop.kind == ParseStop::Kind::kHelpOrVersion && (!wants_whole_help || suggestion.empty())) {
+    const bool is_short = !wants_whole_help && app.get_option("--version")->count() == 0 &&
+                          !ShortHelp(command).empty();
+    *env.out << (is_short ? ShortHelp(command) : stop.text);
+    return Exit::kOk;
+  }
+  if (suggestion.empty() && stop.kind == ParseStop::Kind::kMissingArgument) {
+    // `drover`, or `drover cluster`: what there is below it is the question.
+    if (at->RequiresSubcommand()) {
+      *env.err << (at == &app ? ShortHelp(command) : app.help());
+      return Exit::kError;
+    }
+    suggestion = MissingCluster(*at, command);
+  }
   *env.err << "error: " << (suggestion.empty() ? stop.text : suggestion) << "\n"
            << "see: " << command << " --help\n";
   return Exit::kError;
+}
+
+// `drover help`, `drover help all` and `drover help COMMAND`.
+Exit PrintHelp(ArgParser& app, std::vector<std::string> words, Environment& env) {
+  const bool wants_whole_help = !words.empty();
+  if (wants_whole_help && words.front() == "all") words.clear();
+  words.emplace_back("--help");
+  return ExplainParseError(app, app.Parse(words).value_or(ParseStop()), wants_whole_help, env);
 }
 
 std::unique_ptr<ArgParser> MakeApp(GlobalOptions& options, Command& selected,
@@ -260,7 +293,9 @@ Exit Run(const std::vector<std::string>& arguments, Environment& env) {
   GlobalOptions options;
   Command selected;
   const std::unique_ptr<ArgParser> app = MakeApp(options, selected, env.version);
-  if (const auto stop = app->Parse(arguments)) return ExplainParseError(*app, *stop, env);
+  if (!arguments.empty() && arguments.front() == "help")
+    return PrintHelp(*app, {arguments.begin() + 1, arguments.end()}, env);
+  if (const auto stop = app->Parse(arguments)) return ExplainParseError(*app, *stop, false, env);
   for (const ArgParser* command : app->Subcommands()) env.commands.insert(command->get_name());
   Session offline(env, options, nullptr);
   const Status out_file = CheckOutFile(arguments);

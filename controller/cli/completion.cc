@@ -89,6 +89,7 @@ std::vector<std::string> ValuesOf(const ArgOption& option, const std::vector<std
                                   const std::string& begin, const NameSource& names) {
   const std::string type = option.TypeName();
   if (type == "FORMAT") return {"table", "json", "yaml", "ndjson"};
+  if (option.LongNames() == std::vector<std::string>{"--to"}) return {"patch", "latest"};
   if (type == "STRATEGY") return {"rolling", "full"};
   if (type == "ROLE") return {"viewer", "operator", "admin"};
   if (type == "SHELL") return {"bash", "zsh", "fish"};

@@ -6,7 +6,7 @@ namespace drover::cli {
 namespace {
 
 constexpr const char* kExamples[] = {
-    "drover upgrade search --to 2.19.1",
+    "drover upgrade search --to 2.19",
     "drover status",
     "drover dismiss campaign 7f3c9a1e",
     "drover host add admin@h1 admin@h2 admin@h3",
@@ -32,30 +32,30 @@ constexpr const char* kExamples[] = {
     "drover cluster discover search -o search.yaml",
     "drover cluster apply search.yaml",
     "drover cluster show search",
-    "drover cluster check search --to 2.19.1",
+    "drover cluster check search --to 2.19",
     "drover cluster remove search",
     "drover cluster adopt search",
-    "drover plan search --to 2.19.1 -o plan.json",
+    "drover plan search --to 2.19 -o plan.json",
     "drover apply plan.json",
     "drover backup . --restic-repository sftp:nas:/search --restic-password-file key",
     "drover restore . --restic-repository sftp:nas:/search --restic-password-file key",
     "drover restart search --members os-2",
     "drover rollback search",
-    "drover repair search --plan",
+    "drover repair search --dry-run",
     "drover index ls search --too-old-for 3.8.0",
     "drover index reindex search logs-2021 --keep-old",
     "drover rollout ls --cluster search",
     "drover rollout show search",
-    "drover rollout watch 7f3c9a1e --through-pauses",
-    "drover rollout pause 7f3c9a1e",
-    "drover rollout resume 7f3c9a1e --watch",
+    "drover rollout watch search --through-pauses",
+    "drover rollout pause search",
+    "drover rollout resume search --watch",
     "drover rollout skip 7f3c9a1e search",
-    "drover rollout abort 7f3c9a1e --reason \"search latency rose\"",
-    "drover rollout close 7f3c9a1e --reason \"the cluster was decommissioned\"",
+    "drover rollout abort search --reason \"search latency rose\"",
+    "drover rollout close search --reason \"the cluster was decommissioned\"",
     "drover rollout waive-undo 7f3c9a1e --node os-2 --reason \"the host was retired\"",
-    "drover rollout approve 7f3c9a1e --by CHG-1042",
-    "drover rollout rollback 7f3c9a1e --plan",
-    "drover rollout revert 2b8e40d6 --plan",
+    "drover rollout approve search --by CHG-1042",
+    "drover rollout rollback search --dry-run",
+    "drover rollout revert search --dry-run",
     "drover snapshot ls search",
     "drover snapshot create search --name before-migration",
     "drover snapshot show search before-migration",
@@ -78,15 +78,15 @@ constexpr const char* kExamples[] = {
 // A second example, in single-host mode.
 std::string LocalExample(const std::string& command) {
   static const std::map<std::string, std::string> kByCommand = {
-      {"drover", "upgrade . --to 2.19.4"},
-      {"drover upgrade", "upgrade . --to 2.19.4"},
-      {"drover plan", "plan /srv/search --to 2.19.4 --user admin --password-file admin.txt"},
+      {"drover", "upgrade . --to 2.19"},
+      {"drover upgrade", "upgrade . --to 2.19"},
+      {"drover plan", "plan /srv/search --to 2.19 --user admin --password-file admin.txt"},
       {"drover restart", "restart . --yes --accept-downtime"},
-      {"drover cluster check", "cluster check . --to 2.19.4"},
+      {"drover cluster check", "cluster check . --to 2.19"},
       {"drover rollback", "rollback ."},
       {"drover repair", "repair ."},
       {"drover status", "status ."},
-      {"drover rollout rollback", "--local rollout rollback 7f3c9a1e"}};
+      {"drover rollout rollback", "rollout rollback ."}};
   const auto found = kByCommand.find(command);
   return found == kByCommand.end() ? "" : "\n  sudo drover " + found->second;
 }

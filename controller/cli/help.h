@@ -2,18 +2,20 @@
 #ifndef DROVER_CONTROLLER_CLI_HELP_H_
 #define DROVER_CONTROLLER_CLI_HELP_H_
 
+#include <string>
+
 #include "common/args/arg_parser.h"
 
 namespace drover::cli {
 
 inline constexpr char kDescription[] =
-    "Upgrade and restart OpenSearch clusters that run on Docker Compose\n\n"
-    "In a project's directory (in a fleet, name the cluster in place of the dot):\n"
-    "  sudo drover upgrade . --to 2.19.6\n"
-    "  sudo drover rollback .\n"
-    "  sudo drover repair .\n"
-    "  sudo drover restart .\n"
-    "  sudo drover status .\n";
+    "Upgrade and restart OpenSearch clusters that run on Docker Compose";
+
+// The end of `drover help all`, and so of the man page.
+std::string ReferenceSections();
+
+// What --help prints for `command`, such as "drover upgrade"; empty if it prints the whole help.
+std::string ShortHelp(const std::string& command);
 
 // Call it once all commands have their options.
 void GroupOptions(ArgParser& app);

@@ -1,4 +1,4 @@
-"""man_page.py OUTPUT.gz [EMULATOR] PROGRAM: writes a man page from the --help of PROGRAM and all its subcommands."""
+"""man_page.py OUTPUT.gz [EMULATOR] PROGRAM: writes a man page from the help of PROGRAM and all its subcommands."""
 
 import gzip
 import re
@@ -9,6 +9,7 @@ from pathlib import Path
 
 # A term at column 2, and its description on the same line or on the more deeply indented lines below.
 ENTRY = re.compile(r"^  (\S.*?)(?:  +(.*))?$((?:\n   +.*)*)", re.MULTILINE)
+SECTIONS = {"Exit codes:": "EXIT STATUS", "Environment:": "ENVIRONMENT", "Files:": "FILES"}
 
 
 def escape(text: str) -> str:
@@ -25,7 +26,8 @@ def output_of(program: list[str], *arguments: str) -> str:
 def describe(program: list[str], words: list[str]) -> Iterator[str]:
     """The roff lines of one command, followed by those of its subcommands."""
     name = Path(program[-1]).name
-    summary, rest = output_of(program, *words, "--help").split("Usage: ", 1)
+    request = ["help", *(words or ["all"])] if name == "drover" else [*words, "--help"]
+    summary, rest = output_of(program, *request).split("Usage: ", 1)
     usage, *blocks = re.split(r"\n\n+", rest)
     summary = summary.strip()
     if words:
@@ -38,10 +40,12 @@ def describe(program: list[str], words: list[str]) -> Iterator[str]:
         heading = block.partition("\n")[0]
         if heading == "Subcommands:":
             subcommands = [entry[1].split(",")[0] for entry in ENTRY.finditer(block)]
-        elif heading in ("Options:", "Positionals:") or heading.endswith(" options:"):
+        elif heading in ("Options:", "Arguments:") or heading.endswith(" options:"):
             for term, first, more in ENTRY.findall(block):
                 if not (words and "--help" in term):
                     yield from (".TP", f"\\fB{escape(term)}\\fR", escape(" ".join((first + more).split())))
+        elif heading in SECTIONS:
+            yield from (f".SH {SECTIONS[heading]}", ".nf", escape(block.partition("\n")[2]), ".fi")
         else:
             yield from (".PP", ".nf", escape(block), ".fi")
     if subcommands and not words:

@@ -73,7 +73,7 @@ def by_drover(log, programs: Path = BIN) -> dict:
     lab("drover", "up", "--bin", str(programs), "--hosts", HOSTS, log=log)
     drover = [programs / "drover", "--address", f"unix://{HOME}/drover/control.sock"]
     file = HOME / "clusters" / f"{NAME}.yaml"
-    if "--min-healthy-time" not in subprocess.check_output([*drover, "upgrade", "--help"], text=True):  # an older build rejects the rule
+    if "--min-healthy-time" not in subprocess.check_output([*drover, "plan", "--help"], text=True):  # an older build rejects the rule
         file.write_text(file.read_text(encoding="utf-8").replace(specs.RULES, ""), encoding="utf-8")
     subprocess.run([*drover, "cluster", "apply", file], stdout=log, stderr=log, check=True)
     began = time.monotonic()

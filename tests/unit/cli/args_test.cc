@@ -54,7 +54,7 @@ TEST_F(ArgsTest, TheVersionOptionIsAnErrorWithACommand) {
 }
 
 TEST_F(ArgsTest, AGroupOfCommandsAloneShowsThem) {
-  EXPECT_TRUE(Has(Run({}).err, "Plan, confirm, start and watch"));
+  EXPECT_TRUE(Has(Run({}).err, "Check, back up and upgrade"));
   const Result result = Run({"host"});
   EXPECT_TRUE(Has(result.err, "uncordon")) << result.err;
   EXPECT_TRUE(Has(result.err, "Usage: drover host")) << result.err;
@@ -82,7 +82,7 @@ TEST_F(ArgsTest, HelpAndVersionGoToStdoutWithoutAController) {
   StopServer();
   const Result help = Run({"upgrade", "--help"});
   EXPECT_EQ(help.exit, Exit::kOk);
-  EXPECT_TRUE(Has(help.out, "--detach"));
+  EXPECT_TRUE(Has(help.out, "--password-file"));
   EXPECT_EQ(help.err, "");
   EXPECT_EQ(Run({"version"}).out, "drover 0.1.0\n");
 }

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <iomanip>
 #include <sstream>
 #include <string>
@@ -32,7 +33,7 @@ TEST_F(ExamplesTest, EveryCommandHasAnExampleThatParses) {
   for (size_t i = 0; i < commands.size(); ++i) {
     const std::string command = commands[i];
     SCOPED_TRACE("drover" + command);
-    const std::string help = Run(ShellWords(command + " --help")).out;
+    const std::string help = Run(ShellWords("help" + (i == 0 ? " all" : command))).out;
     for (const std::string& line : HelpSection(help, "Subcommands:")) {
       commands.push_back(command + " " + ShellWords(line).front());
     }
@@ -48,6 +49,26 @@ TEST_F(ExamplesTest, EveryCommandHasAnExampleThatParses) {
         << result.err;
   }
   EXPECT_GT(commands.size(), 60U);
+}
+
+TEST_F(ExamplesTest, TheShortHelpFitsAScreenAndNamesOnlyOptionsThatExist) {
+  const std::string global = Run({"help", "all"}).out;
+  for (const std::string command :
+       {"", "upgrade", "status", "rollback", "repair", "restart", "host add"}) {
+    const std::string help = Run(ShellWords(command + " --help")).out;
+    const std::string whole = Run(ShellWords("help " + command)).out + global;
+    EXPECT_LE(std::ranges::count(help, '\n'), 22) << help;
+    for (const std::string& line : HelpSection(help, "Options:")) {
+      EXPECT_LE(line.size(), 80U) << line;
+      EXPECT_TRUE(Has(whole, ShellWords(line).front())) << command << line;
+    }
+    for (const char* syntax : {"Excludes:", "Needs:", "REQUIRED", ":{"})
+      EXPECT_FALSE(Has(whole, syntax)) << command << " " << syntax;
+  }
+  EXPECT_EQ(Run({"help"}).out, Run({"--help"}).out);
+  EXPECT_TRUE(Has(Run({"help", "upgarde"}).err, "did you mean `upgrade`?"));
+  EXPECT_TRUE(Has(Run({"resume"}).err, "did you mean `rollout resume`?"));
+  EXPECT_TRUE(Has(Run({"rollback"}).err, "drover rollback ."));
 }
 
 }  // namespace

@@ -344,7 +344,7 @@ TEST_F(PlanTest, OneReasonServesAWaiverAndAnOwnBackup) {
 }
 
 TEST_F(PlanTest, ARestartOffersNoStrategyAndTakesTheOneThereIs) {
-  const Result help = Run({"restart", "--help"});
+  const Result help = Run({"help", "restart"});
   EXPECT_TRUE(Has(help.out, "--members")) << help.out;
   EXPECT_FALSE(Has(help.out, "--strategy")) << help.out;
   EXPECT_EQ(Run({"restart", "search-prod", "--strategy", "rolling", "--yes"}).exit, Exit::kOk);
