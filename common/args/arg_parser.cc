@@ -123,6 +123,12 @@ std::vector<string> ArgOption::LongNames() const {
 
 string ArgOption::LastValue() const { return count() == 0 ? "" : option_->results().back(); }
 
+void ArgOption::ReplaceValue(const string& value) {
+  option_->clear();
+  option_->add_result(value);
+  option_->run_callback();
+}
+
 struct ArgParser::State {
   std::unique_ptr<CLI::App> root;  // null in a subcommand
   std::vector<std::unique_ptr<ArgParser>> subcommands;

@@ -63,6 +63,8 @@ class ArgOption {
   std::vector<std::string> LongNames() const;
   // Empty if the option was not given.
   std::string LastValue() const;
+  // After parsing: as if `value` had been given instead.
+  void ReplaceValue(const std::string& value);
 
  private:
   CLI::Option* const option_;

@@ -238,7 +238,8 @@ ArgParser* AddOne(ArgParser* group, Command& selected, std::shared_ptr<RolloutAr
                   const std::string& name, const std::string& what,
                   Exit (*run)(Session&, const RolloutArgs&)) {
   ArgParser* sub = group->add_subcommand(name, what);
-  AddName(sub, "id", args->id, "ROLLOUT", "Rollout ID, ID prefix or cluster name");
+  AddName(sub, "id", args->id, "ROLLOUT",
+          "Rollout ID, ID prefix, cluster name or project directory");
   OnRun(sub, selected, args, run);
   return sub;
 }
@@ -248,7 +249,8 @@ void AddRevert(ArgParser* group, Command& selected) {
   args->revert = true;
   ArgParser* sub =
       group->add_subcommand("revert", "Return to the data and version from before a rollback");
-  AddName(sub, "id", args->id, "ROLLOUT", "Rollback ID, ID prefix or cluster name");
+  AddName(sub, "id", args->id, "ROLLOUT",
+          "Rollback ID, ID prefix, cluster name or project directory");
   AddRollBackOptions(sub, *args);
   OnRun(sub, selected, args, &RollBack);
   Declare(sub, selected, {.login = local::LoginTo::kRollout});
@@ -335,7 +337,7 @@ void AddRollouts(ArgParser& app, Command& selected) {
   sub = group->add_subcommand(
       "rollback", "Roll back to the previous version, after showing the method and any data loss");
   AddName(sub, "id", back->id, "ROLLOUT",
-          "ID, ID prefix or cluster name of the rollout to roll back");
+          "Rollout ID, ID prefix, cluster name or project directory");
   AddRollBackOptions(sub, *back);
   OnRun(sub, selected, back, &RollBack);
   Declare(sub, selected, {.login = local::LoginTo::kRollout});

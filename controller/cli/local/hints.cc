@@ -18,6 +18,13 @@ bool IsWordCharacter(char c) {
          std::string_view("-_./").find(c) != std::string_view::npos;
 }
 
+// "repair search" is not the beginning of "repair search2". A sentence may end after it.
+bool BeginsWithPhrase(std::string_view text, std::string_view phrase) {
+  if (!text.starts_with(phrase)) return false;
+  if (text.size() == phrase.size() || phrase.ends_with(' ') || phrase.ends_with('/')) return true;
+  return text[phrase.size()] == '.' || !IsWordCharacter(text[phrase.size()]);
+}
+
 // Whoever needed sudo for this command needs it for the next one too.
 std::string SudoIfUsed(const Environment& env) {
   return env.is_root && !env.variable("SUDO_USER").empty() ? "sudo " : "";
@@ -59,7 +66,7 @@ std::string Hints::Rewrite(const std::string& text) const {
     const std::string_view rest = std::string_view(text).substr(at);
     const bool begins_word = at == 0 || !IsWordCharacter(text[at - 1]);
     const auto phrase = std::ranges::find_if(
-        replacements_, [rest](const auto& one) { return rest.starts_with(one.first); });
+        replacements_, [rest](const auto& one) { return BeginsWithPhrase(rest, one.first); });
     if (begins_word && phrase != replacements_.end()) {
       result += phrase->second;
       at += phrase->first.size();

@@ -37,11 +37,23 @@ Needs NeedsOf(const ArgParser* command, const NeedsByCommand& needs) {
   return needs.contains(command) ? needs.at(command) : Needs();
 }
 
+// The argument that names the command's cluster or rollout; null if there is none.
+ArgOption* TargetOf(const ArgParser& command) {
+  for (ArgOption* option : command.Options()) {
+    if (option->TypeName() == "CLUSTER" || option->TypeName() == "ROLLOUT") return option;
+  }
+  return nullptr;
+}
+
 // The parsed command, such as `cluster check`.
 class Invocation {
  public:
   Invocation(const ArgParser& app, const NeedsByCommand& needs, bool can_ask)
-      : command_(&app.Innermost()), needs_(NeedsOf(command_, needs)), can_ask_(can_ask) {
+      : app_(app),
+        command_(&app.Innermost()),
+        needs_(NeedsOf(command_, needs)),
+        can_ask_(can_ask),
+        target_(TargetOf(*command_) == nullptr ? "" : TargetOf(*command_)->LastValue()) {
     for (const ArgParser* at = app.ParsedSubcommand(); at != nullptr; at = at->ParsedSubcommand())
       words_.push_back(at->get_name());
   }
@@ -63,13 +75,13 @@ class Invocation {
     return "";
   }
 
-  bool UsesHistory() const { return needs_.path == PathUse::kHistory || Has("--upload-only"); }
+  bool UsesHistory() const { return needs_.path != PathUse::kProject || Has("--upload-only"); }
   // A timer must not start a project that its owner has stopped.
   bool StartsNodes(const Inspection& inspection) const {
     const bool is_scheduled =
         Has("--unattended") || (Has("--yes") && IsVersionRange(Value("--to")));
     return needs_.down == WhenDown::kStart && !is_scheduled && !Has("--from-files") &&
-           inspection.AllAreDown() &&
+           !Has("--dry-run") && inspection.AllAreDown() &&
            std::ranges::none_of(inspection.nodes, &InspectedNode::failed);
   }
   bool Repairs(const Inspection& inspection) const {
@@ -77,15 +89,18 @@ class Invocation {
     const bool may_continue = needs_.path == PathUse::kProject &&
                               command_->get_option("--continue") != nullptr &&
                               (Has("--continue") || (can_ask_ && !Has("--yes"))) &&
-                              !Has("--unattended") && inspection.AllAreDown();
+                              !Has("--unattended") && !Has("--dry-run") && inspection.AllAreDown();
     return ((needs_.down == WhenDown::kRepair || may_continue) && !inspection.nodes.empty()) ||
            StartsNodes(inspection);
   }
-  bool TakesPath() const { return needs_.path != PathUse::kNone; }
+  const ArgParser& app() const { return app_; }
+  void ReplacePathBy(const std::string& cluster) const {
+    if (needs_.path == PathUse::kName) TargetOf(*command_)->ReplaceValue(cluster);
+  }
 
   // Empty unless a path stands in place of the cluster's name, which cannot look like one.
   std::string Path() const {
-    const std::string word = Positional("CLUSTER");
+    const std::string& word = target_;
     const bool is_compose_file = word.find("compose") != std::string::npos &&
                                  (word.ends_with(".yaml") || word.ends_with(".yml")) &&
                                  IsFile(word);
@@ -99,9 +114,11 @@ class Invocation {
     return option != nullptr && option->count() > 0 ? option : nullptr;
   }
 
+  const ArgParser& app_;
   const ArgParser* command_;
   Needs needs_;
   bool can_ask_;
+  std::string target_;
   std::vector<std::string> words_;
 };
 
@@ -112,18 +129,13 @@ Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
                            " selects single-host mode, which cannot be combined with --address or "
                            "--context");
   }
-  if (!path.empty() && !command.TakesPath()) {
-    return InvalidArgument(
-        "this command takes no path; use --local and the cluster's "
-        "name, which drover --local cluster ls shows");
-  }
   // A restore may write the file, such as .env.
   if (!command.needs().before && !options.password_file.empty() && options.password_file != "-" &&
       ::access(options.password_file.c_str(), F_OK) != 0) {
     return NotFound("the password file " + options.password_file + " does not exist");
   }
   PlanArgs args;
-  args.cluster = command.Positional("CLUSTER");
+  args.cluster = path.empty() ? command.Positional("CLUSTER") : path;
   args.to = command.Value("--to");
   args.choice = {command.Value("--selector"), command.Has("--all")};
   if (!path.empty()) DROVER_RETURN_IF_ERROR(CheckWhich(args, ""));
@@ -278,6 +290,15 @@ StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
   return inspection;
 }
 
+// In every command at or below `command`, whose words are `words`.
+void PrintPathForName(const ArgParser& command, const std::string& words, const std::string& name,
+                      Mode& mode) {
+  for (const ArgParser* sub : command.Subcommands())
+    PrintPathForName(*sub, words + sub->get_name() + " ", name, mode);
+  if (const ArgOption* target = TargetOf(command); target != nullptr && target->IsPositional())
+    mode.hints.KeepPathCommand(words + ShellWord(mode.path), words + name);
+}
+
 StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const Invocation& command,
                           Mode& mode, const std::function<Exit(Session&)>& run, bool* is_down) {
   const std::string path = command.Path();
@@ -315,10 +336,9 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
       mode.hints.Replace("cluster apply FILE",
                          "cluster apply " + ShellWord(ClusterFilePath(session, file->name)));
     }
-    for (const std::string name : {"repair ", "rollback ", "upgrade ", "restart "}) {
-      if (!path.empty() && options.cluster.empty() && options.cluster_file.empty())
-        mode.hints.KeepPathCommand(name + ShellWord(path), name + file->name);
-    }
+    if (!path.empty()) command.ReplacePathBy(file->name);
+    if (!path.empty() && options.cluster.empty() && options.cluster_file.empty())
+      PrintPathForName(command.app(), "", file->name, mode);
     mode.starts_nodes = command.StartsNodes(inspection) && !IsBusy(session, file->name);
     mode.downtime_accepted |= mode.starts_nodes;
     mode.can_snapshot = file->has_repository || file->is_service;
@@ -329,11 +349,14 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
 void AddPathOptions(ArgParser& command, GlobalOptions& options, const NeedsByCommand& needs) {
   for (ArgParser* sub : command.Subcommands()) AddPathOptions(*sub, options, needs);
   const PathUse use = NeedsOf(&command, needs).path;
-  if (use == PathUse::kNone) return;
-  command.get_option("name")->description(
-      NeedsOf(&command, needs).in_fleet != nullptr
-          ? "Directory of a Compose project on this host, such as ."
-          : "Cluster name, or the path of a Compose project on this host, such as .");
+  ArgOption* const target = TargetOf(command);
+  if (target == nullptr || !target->IsPositional() || command.get_option("--cluster") != nullptr)
+    return;
+  if (target->TypeName() == "CLUSTER") {
+    target->description(NeedsOf(&command, needs).in_fleet != nullptr
+                            ? "Directory of a Compose project on this host, such as ."
+                            : "Cluster name, or a project's directory on this host, such as .");
+  }
   ArgOption* const cluster =
       command
           .add_option("--cluster", options.cluster,

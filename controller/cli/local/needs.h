@@ -12,11 +12,11 @@
 
 namespace drover::cli::local {
 
-// What a path means in place of the cluster's name, the positional argument "name".
+// What a path means in place of the cluster's name. Each adds --cluster.
 enum class PathUse : uint8_t {
-  kNone,     // it is refused
-  kHistory,  // a cluster that Drover knows, whether or not its nodes run; adds --cluster
-  kProject,  // the project as it runs now; adds --cluster and --cluster-file
+  kName,     // as kHistory, but the command gets the cluster's name and never sees the path
+  kHistory,  // a cluster that Drover knows, whether or not its nodes run
+  kProject,  // the project as it runs now; adds --cluster-file
 };
 
 // What happens if the nodes at that path are down.
@@ -35,7 +35,7 @@ enum class LoginTo : uint8_t {
 };
 
 struct Needs {
-  PathUse path = PathUse::kNone;
+  PathUse path = PathUse::kName;
   WhenDown down = WhenDown::kRefuse;
   LoginTo login = LoginTo::kNamed;
   const char* in_fleet = nullptr;  // if it is refused there: what to use instead

@@ -207,7 +207,8 @@ TEST_F(LocalPartsTest, MistakesAreRefusedBeforeAnythingStarts) {
       {{"restart", ".", "--password-file", "/no/such"}, "/no/such does not exist"},
       {{"restart", "search", "--cluster-file", "f"}, "need the path of a project"},
       {{"restart", "search", "--user", "admin"}, "need a path or --local"},
-      {{"cluster", "show", "."}, "this command takes no path"}};
+      {{"rollout", "resume", "."}, "must run as root"},
+      {{"leftovers", "."}, "sudo drover leftovers ."}};
   for (const auto& [arguments, message] : cases) {
     const Result result = Run(arguments);
     EXPECT_EQ(result.exit, Exit::kError) << message;
