@@ -166,7 +166,8 @@ bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
     goal = {OptionOf(command, "--to"), OptionOf(command, "--image")};
   if (ended.empty() || drover_.IsOpen(ended)) {
     // It has found nothing to do.
-    if (command.starts_with("drover upgrade ")) CheckImages(goal, output, /*must_serve=*/false);
+    if (command.starts_with("drover upgrade ") && !absl::StrContains(command, " --dry-run"))
+      CheckImages(goal, output, /*must_serve=*/false);
     return false;
   }
   if (const auto version = VersionAfter(output, "Upgraded to ")) {
@@ -191,8 +192,9 @@ bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
 bool Oracle::AfterCommand(const std::string& command, const Result& result) {
   const std::vector<std::string>& ids = drover_.rollout_ids();
   if (ids.size() > rollouts_before_) OnStarted(ids.back(), command, result);
-  const bool only_plans =
-      absl::StrContains(command, " --plan") || command.starts_with("drover plan");
+  const bool only_plans = absl::StrContains(command, " --plan") ||
+                          absl::StrContains(command, " --dry-run") ||
+                          command.starts_with("drover plan");
   // However a rollout ends, it restores the owner's settings, also those that it has adopted.
   const bool only_restores = ids.size() > rollouts_before_ && site_.cluster.settings == settings_ &&
                              changes_before_.starts_with(HostChanges());

@@ -148,6 +148,7 @@ Exit TakeVolumeBackup(Session& session, const PlanArgs& args) {
 }
 
 Exit RunBackup(Session& session, const BackupArgs& given) {
+  if (given.dry_run) return MakePlan(session, given);
   const PlanArgs args = local::WithDefaults(session, given);
   const StatusOr<FileLock> lock = LockBackupsOfCluster(session);
   if (!lock.ok()) return session.Fail(lock.status());
@@ -233,6 +234,8 @@ void AddBackup(ArgParser& app, Command& selected) {
   AddWaive(sub, args->waive);
   AddOutsideWindow(sub, *args);
   AddDowntime(sub, *args);
+  AddDryRun(sub, *args);
+  sub->get_option("--dry-run")->excludes(sub->get_option("--upload-only"));
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &RunBackup);
   Declare(sub, selected,

@@ -41,7 +41,7 @@ class BackupRestore {
                   "The cluster of the backup no longer runs, so this one may write to its snapshot "
                   "repositories");
     AddWaive(sub, args_.waive);
-    sub->add_flag("--plan", plan_only_, "Only show what would be written");
+    sub->add_flag("--dry-run,--plan", plan_only_, "Only show what would be written");
     sub->add_flag("-y,--yes", args_.yes, "Do not ask for confirmation");
   }
 

@@ -32,38 +32,6 @@ namespace {
 
 using Rollouts = v1::RolloutService::Stub;
 
-Exit MakePlan(Session& session, const PlanArgs& given) {
-  const PlanArgs args = local::WithDefaults(session, given);
-  const Status which = CheckWhich(args, "drover plan");
-  if (!which.ok()) return session.Fail(which);
-  if (!args.choice.empty()) {
-    if (args.out.empty()) return CheckSeveral(session, args, true);
-    return session.Fail("-o can save the plan of only one cluster; omit it when you plan several");
-  }
-  v1::Plan plan;
-  const grpc::Status status = CreatePlan(session, args, plan);
-  if (!status.ok()) return session.Fail(status);
-  if (!args.out.empty()) {
-    const Status written = WriteFileAtomically(args.out, ToJson(plan));
-    if (!written.ok()) return session.Fail(written);
-  }
-  const auto move = PlanMoveFirst(session, args, plan);
-  const Exit exit = session.Show(plan, move ? RenderMoveFirst(session, *move, plan)
-                                            : local::PlanLines(plan, session.OutView()));
-  if (exit != Exit::kOk) return exit;
-  if (move) session.Say("nothing was changed; to run both steps: " + UpgradeCommand(args));
-  if (IsBlocked(plan)) return Exit::kRefused;
-  if (ChangesNothing(plan)) return Exit::kOk;
-  local::ExplainImpact(session, plan);
-  session.Say("nothing was changed; start it with: drover apply " +
-              (args.out.empty() ? plan.id() : args.out));
-  if (plan.hops_size() > 1) {
-    session.Say("this plan is the first of " + std::to_string(plan.hops_size()) +
-                " hops; to run all of them in order: " + UpgradeCommand(args));
-  }
-  return Exit::kOk;
-}
-
 // Shows the plan and asks for it. Nothing: it may start.
 std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   session.Explain(
@@ -171,6 +139,7 @@ Exit PlanAndRun(Session& session, const PlanArgs& args, bool is_first = true) {
 }
 
 Exit Adopt(Session& session, const PlanArgs& args) {
+  if (args.dry_run) return MakePlan(session, args);
   const Status can = CanRun(session, args);
   return can.ok() ? PlanAndRun(session, args) : session.Fail(can);
 }
@@ -223,6 +192,7 @@ Exit Roll(Session& session, const SeveralArgs& args) {
       args.kind == v1::ROLLOUT_KIND_RESTART ? "drover restart" : "drover upgrade";
   const Status which = CheckWhich(args, command);
   if (!which.ok()) return session.Fail(which);
+  if (args.dry_run) return MakePlan(session, args);
   if (args.may_continue && (args.unattended || !args.choice.empty()))
     return session.Fail("--continue applies to one cluster, and not with --unattended");
   if (const Status usable = CheckUpload(session, args); !usable.ok())
@@ -276,6 +246,44 @@ Exit Apply(Session& session, const PlanArgs& args) {
 }
 
 }  // namespace
+
+Exit MakePlan(Session& session, const PlanArgs& given) {
+  const PlanArgs args = local::WithDefaults(session, given);
+  const Status which = CheckWhich(args, "drover plan");
+  if (!which.ok()) return session.Fail(which);
+  if (!args.choice.empty()) {
+    if (args.kind == v1::ROLLOUT_KIND_RESTART)
+      return session.Fail("--dry-run plans the restart of one cluster: name it");
+    if (args.out.empty()) return CheckSeveral(session, args, true);
+    return session.Fail("-o can save the plan of only one cluster; omit it when you plan several");
+  }
+  v1::Plan plan;
+  const grpc::Status status = CreatePlan(session, args, plan);
+  if (!status.ok()) return session.Fail(status);
+  if (!args.out.empty()) {
+    const Status written = WriteFileAtomically(args.out, ToJson(plan));
+    if (!written.ok()) return session.Fail(written);
+  }
+  const auto move = PlanMoveFirst(session, args, plan);
+  const Exit exit = session.Show(plan, move ? RenderMoveFirst(session, *move, plan)
+                                            : local::PlanLines(plan, session.OutView()));
+  if (exit != Exit::kOk) return exit;
+  if (move) session.Say("nothing was changed; to run both steps: " + UpgradeCommand(args));
+  if (IsBlocked(plan)) return Exit::kRefused;
+  if (ChangesNothing(plan)) return Exit::kOk;
+  local::ExplainImpact(session, plan);
+  if (args.dry_run) {
+    session.Say("nothing was changed; to start it, run the same command without --dry-run");
+    return Exit::kOk;
+  }
+  session.Say("nothing was changed; start it with: drover apply " +
+              (args.out.empty() ? plan.id() : args.out));
+  if (plan.hops_size() > 1) {
+    session.Say("this plan is the first of " + std::to_string(plan.hops_size()) +
+                " hops; to run all of them in order: " + UpgradeCommand(args));
+  }
+  return Exit::kOk;
+}
 
 Exit Detach(Session& session, const v1::Rollout& rollout) {
   const Exit exit = session.Show(rollout, {Line("rollout " + Sanitize(rollout.id()) + " started")});
@@ -331,6 +339,7 @@ void AddPlans(ArgParser& app, Command& selected) {
   sub->get_option("name")->required(false);
   AddChoice(sub, args->choice);
   sub->add_option("-o,--out", args->out, "Write the plan to this file")->type_name("FILE");
+  sub->add_flag("--dry-run")->Hide();
   OnRun(sub, selected, args, &MakePlan);
   Declare(sub, selected, {.path = local::PathUse::kProject, .login = local::LoginTo::kNamedOrAll});
 
@@ -361,6 +370,7 @@ void AddPlans(ArgParser& app, Command& selected) {
         return text.find_first_not_of('0') == std::string::npos ? "N must be at least 1"
                                                                 : std::string();
       });
+  AddDryRun(sub, *several);
   AddStart(sub, *several);
   AddContinue(sub, several->may_continue);
   AddUnattended(sub, *several);
@@ -390,6 +400,7 @@ void AddPlans(ArgParser& app, Command& selected) {
   AddExceptions(sub, *several);
   AddOutsideWindow(sub, *several);
   AddDowntime(sub, *several);
+  AddDryRun(sub, *several);
   AddStart(sub, *several);
   AddContinue(sub, several->may_continue);
   OnRun(sub, selected, several, &Roll);
@@ -411,6 +422,7 @@ void AddAdopt(ArgParser& clusters, Command& selected) {
   sub->add_flag("--from-files", args->from_files, "Edit no Compose file");
   AddDowntime(sub, *args);
   AddWaive(sub, args->waive);
+  AddDryRun(sub, *args);
   AddStart(sub, *args);
   OnRun(sub, selected, args, &Adopt);
 }

@@ -13,6 +13,9 @@ inline constexpr char kNoUnattended[] =
 // What cannot work is refused before anything is called.
 Status CanRun(const Session& session, const PlanArgs& args);
 
+// `drover plan` and --dry-run: shows the plan, and starts nothing.
+Exit MakePlan(Session& session, const PlanArgs& given);
+
 // Says that the rollout has started, in place of watching it.
 Exit Detach(Session& session, const v1::Rollout& rollout);
 

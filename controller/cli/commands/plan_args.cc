@@ -104,7 +104,8 @@ Status CheckWhich(const PlanArgs& args, const std::string& command) {
   }
   if (args.cluster.empty() && choice.empty()) {
     return InvalidArgument("a cluster name is required: " + command +
-                           " CLUSTER; for several clusters, use --selector env=prod or --all");
+                           " CLUSTER. For a project on this host, give its directory, such as . "
+                           "For several clusters, use --selector env=prod or --all");
   }
   if (args.cluster.empty() || choice.empty()) return OkStatus();
   const std::string option = choice.all ? "--all" : "--selector";
@@ -222,7 +223,9 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
           ->type_name("VERSION");
   sub->Validate([&args, to]() -> std::string {
     if (to->count() > 0 || args.from_files || !args.image.empty()) return "";
-    return "--to is required, unless --image or --from-files is given";
+    return "--to is required, unless --image or --from-files is given. To see the newer "
+           "releases: drover outdated " +
+           (args.cluster.empty() ? "." : ShellWord(args.cluster));
   });
   sub->add_flag(
       "--from-files", args.from_files,
@@ -256,6 +259,10 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
 void AddStart(ArgParser* sub, PlanArgs& args) {
   sub->add_flag("-y,--yes", args.yes, "Do not ask for confirmation");
   sub->add_flag("--detach", args.detach, "Start the rollout without watching it");
+}
+
+void AddDryRun(ArgParser* sub, PlanArgs& args) {
+  sub->add_flag("--dry-run", args.dry_run, "Show the plan, and change nothing");
 }
 
 void AddWaive(ArgParser* sub, WaiveArgs& args) {

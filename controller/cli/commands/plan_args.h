@@ -57,6 +57,7 @@ struct PlanArgs {
   ResticArgs restic;
   bool yes = false;
   bool detach = false;
+  bool dry_run = false;
   bool may_continue = false;   // --continue
   std::string ends;            // the open rollout that the plan is to end
   uint32_t keep_backups = 0;   // of `upgrade`; 0: all
@@ -94,6 +95,7 @@ ArgOption* AddStrategy(ArgParser* sub, PlanArgs& args);
 void AddExceptions(ArgParser* sub, PlanArgs& args);
 // After AddExceptions.
 void AddOutsideWindow(ArgParser* sub, PlanArgs& args);
+void AddDryRun(ArgParser* sub, PlanArgs& args);
 void AddDowntime(ArgParser* sub, PlanArgs& args);
 void AddMinHealthyTime(ArgParser* sub, PlanArgs& args);
 void AddStart(ArgParser* sub, PlanArgs& args);

@@ -351,7 +351,7 @@ void AddRepair(ArgParser& app, Command& selected) {
       ->type_name("[NODE=]VOLUME")
       ->Repeatable()
       ->excludes(move);
-  sub->add_flag("--plan", args->plan_only, "Only diagnose");
+  sub->add_flag("--dry-run,--plan", args->plan_only, "Only diagnose");
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   AddContinue(sub, args->may_continue);
   OnRun(sub, selected, args, &Repair);

@@ -150,7 +150,8 @@ void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
         ->type_name("N");
   }
   AddWaive(sub, args.waive);
-  sub->add_flag("--plan", args.plan_only, "Only print the plan; start it later with drover apply");
+  sub->add_flag("--dry-run,--plan", args.plan_only,
+                "Only print the plan; start it later with drover apply");
   if (!args.revert) AddAdminCertificateOptions(sub, args.admin);
   sub->add_flag("-y,--yes", args.yes, "Do not ask for confirmation");
   sub->add_flag("--detach", args.detach, "Start the rollout without watching it");

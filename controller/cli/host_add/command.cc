@@ -248,8 +248,8 @@ void AddCommand(ArgParser& hosts, Command& selected) {
   add->add_option("--cluster", args->cluster,
                   "Update only this cluster: its password, admin certificate and nodes. Needs no "
                   "destination")
-      ->type_name("CLUSTER");
-  add->add_flag("--plan", args->plan_only, "Show the plan, and change nothing");
+      ->type_name("NAME");
+  add->add_flag("--dry-run,--plan", args->plan_only, "Show the plan, and change nothing");
   add->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   add->add_option("--user", args->user, "OpenSearch user (default admin)")->type_name("USER");
   add->add_option("--password-file", args->password_file,
