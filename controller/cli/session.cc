@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "common/base/words.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/checks.h"
+#include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -67,6 +69,7 @@ View Session::MakeView(bool is_terminal) const {
       return hints.Rewrite(text);
     };
   }
+  if (!view.verbose) view = WithoutInternalNames(std::move(view));
   if (!is_terminal) return view;
   view.width = std::max(20, env_.size().columns);
   view.color =

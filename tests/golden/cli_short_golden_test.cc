@@ -4,6 +4,7 @@
 #include "controller/cli/exit_code.h"
 #include "controller/cli/render/repair.h"
 #include "controller/cli/render/rollout.h"
+#include "controller/cli/render/service_names.h"
 #include "controller/cli/render/short/short_ending.h"
 #include "controller/cli/render/short/short_plan.h"
 #include "controller/cli/render/short/step_log.h"
@@ -37,6 +38,23 @@ v1::Rollout OneNode(const std::string& more) {
 
 std::string ShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster) {
   return cli::Print(cli::RenderShortEnding(rollout, cluster, ".", At(80)), At(80));
+}
+
+TEST(ShortScreens, APlanNamesTheBreakingChangesThatItCrosses) {
+  const auto screen = [](const std::string& from) {
+    const auto plan =
+        Parse<v1::Plan>("from_version: '" + from +
+                        "' to_version: '2.19.4' startable: true members {roles: 'data'}");
+    return cli::Print(cli::RenderShortPlan(plan, At(0)), At(0));
+  };
+  EXPECT_THAT(screen("2.9.0"), HasSubstr("breaking changes in 2.18 and 2.19 that no check covers"));
+  EXPECT_THAT(screen("2.19.1"), ::testing::Not(HasSubstr("breaking")));
+}
+
+TEST(ShortScreens, NoTierNumberAndNoAddressThroughAnAgent) {
+  EXPECT_EQ(cli::WithoutInternalNames({}).rewrite(
+                "from replicas (tier 1), or --tier 3; agent+https://h1/search/os:9200 is silent"),
+            "from replicas, or --tier 3; os on h1 is silent");
 }
 
 TEST(ShortScreens, APlanAndABlockedOne) {

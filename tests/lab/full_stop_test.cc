@@ -22,7 +22,7 @@ class FullStopTest : public WayBackTest {
     feed().Await("COPY", Step("COPY"));
     HoldClients();
     EXPECT_EQ(AwaitEnd(id_), 0);
-    EXPECT_THAT(Show(), AllOf(HasSubstr("tier 2"), HasSubstr(kNoLoss)));
+    EXPECT_THAT(Show(), AllOf(HasSubstr("from volume backups"), HasSubstr(kNoLoss)));
     for (const json& member : Rollouts()[0]["members"]) EXPECT_EQ(member["version"], to);
 
     const Outcome plan = Drover({"rollout", "rollback", id_, "--plan"});
@@ -114,7 +114,7 @@ TEST_F(LongFullStopTest, AControllerFromAnOlderBackupGoesOn) {
   if (paused) Drover({"rollout", "resume", id_});
 
   EXPECT_EQ(AwaitEnd(id_), 0);
-  EXPECT_THAT(Show(), AllOf(HasSubstr("tier 2"), HasSubstr(kNoLoss)));
+  EXPECT_THAT(Show(), AllOf(HasSubstr("from volume backups"), HasSubstr(kNoLoss)));
   EXPECT_THAT(RollBack(), HasSubstr("ROLLED_BACK"));
   ExpectBack("2.17.1", 2);
 }

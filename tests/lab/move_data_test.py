@@ -268,7 +268,7 @@ class UnusedVolumeTest(MoveCase):
         self.expect(self.drover("repair", ".", "--yes"), REFUSED, f"{volume} holds books, last written by {NEW}", "A backup of")
         self.confirm("repair", ".")
         self.assert_survives_compose(NEW)
-        self.assertRegex(self.drover("cluster", "check", ".").stdout, "pass +P15")
+        self.assertRegex(self.drover("cluster", "check", ".", "-v").stdout, "pass +P15")
         self.expect(self.drover("rollback", ".", "--yes"), 0)
         self.up()
         self.assert_cluster(OLD)

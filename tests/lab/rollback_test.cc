@@ -106,7 +106,7 @@ TEST_F(RollbackTest, TierOneFromTheMiddleOfARoll) {
   ASSERT_NO_FATAL_FAILURE(BringPausing());
   ASSERT_NO_FATAL_FAILURE(Begin("2.19.1"));
   EXPECT_EQ(AwaitEnd(id_), 5);
-  EXPECT_THAT(Show(), AllOf(HasSubstr("(tier 1), rebuild"), HasSubstr("no loss")));
+  EXPECT_THAT(Show(), AllOf(HasSubstr("from replicas, rebuild"), HasSubstr("no loss")));
   EXPECT_THAT(PlanOf(), HasSubstr("from replicas (tier 1): no loss"));
   EXPECT_THAT(RollBack(), AllOf(HasSubstr("ROLLED_BACK"), HasSubstr("kept: the volume of")));
   ExpectKept({.version = "2.17.1",
@@ -127,7 +127,7 @@ TEST_F(LongRollbackTest, TierThreeAfterItsEnd) {
   ASSERT_EQ(upgrade.exit_code, 0) << upgrade.out << upgrade.err;
   id_ = Rollouts()[0].value("id", "");
   Call("PUT", "/seed-01/_doc/after-the-snapshot", "{\"n\": 1}");
-  EXPECT_THAT(Show(), HasSubstr("(tier 3), a fresh cluster of 2.17.1"));
+  EXPECT_THAT(Show(), HasSubstr("from the snapshot, a fresh cluster of 2.17.1"));
   EXPECT_THAT(PlanOf(), AllOf(HasSubstr("from the snapshot (tier 3): loses what was written since"),
                               HasSubstr("registered read-only")));
   EXPECT_THAT(PlanOf({"--tier", "1"}), HasSubstr("every node has run the new image"));
@@ -145,7 +145,7 @@ TEST_F(LongRollbackTest, TierZeroBeforeAMemberStops) {
   feed().Await("SNAPSHOTTING", State("SNAPSHOTTING"));
   Drover({"rollout", "pause", id_});
   EXPECT_EQ(AwaitEnd(id_), 5);
-  EXPECT_THAT(Show(), HasSubstr("abort (tier 0), the old image starts again, no loss"));
+  EXPECT_THAT(Show(), HasSubstr("abort, the old image starts again, no loss"));
   const Outcome back = Drover({"rollout", "rollback", id_, "--yes"});
   EXPECT_THAT(back.Text(), AllOf(HasSubstr("opened no volume"), HasSubstr("No data is lost")));
   EXPECT_EQ(back.exit_code, 7);

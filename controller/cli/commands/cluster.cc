@@ -110,8 +110,6 @@ Exit Check(Session& session, const ClusterArgs& args) {
     if (const auto cluster = FetchClusterNow(session, plan.cluster))
       view = WithServiceNames(view, cluster->members());
   }
-  // Asked for by name, the checks are all worth a line.
-  view.verbose = true;
   const Exit exit = session.Show(response, RenderChecks(response.checks(), view));
   if (exit != Exit::kOk) return exit;
   return AnyBlocks(response.checks()) ? Exit::kRefused : Exit::kOk;

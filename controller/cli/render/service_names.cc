@@ -1,5 +1,7 @@
 #include "controller/cli/render/service_names.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <cctype>
 
@@ -30,6 +32,19 @@ View WithServiceNames(View view, const std::map<std::string, std::string>& servi
         if (IsWordOfProse(text, at, name.size())) text.replace(at, name.size(), Sanitize(service));
       }
     }
+    return text;
+  };
+  return view;
+}
+
+View WithoutInternalNames(View view) {
+  view.rewrite = [first = view.rewrite](const std::string& given) {
+    static const LazyRE2 kTier = {R"( \(tier \d\))"};
+    static const LazyRE2 kAgentAddress = {
+        R"(agent\+https?://([^/ ]+)/[^/ ]+/([^/: ]+):\d+($|[^/\d]))"};
+    std::string text = first ? first(given) : given;
+    RE2::GlobalReplace(&text, *kTier, "");
+    RE2::GlobalReplace(&text, *kAgentAddress, R"(\2 on \1\3)");
     return text;
   };
   return view;

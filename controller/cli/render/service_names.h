@@ -13,6 +13,9 @@ namespace drover::cli {
 // A view that also replaces each key of `services` by its value, except in commands and requests.
 View WithServiceNames(View view, const std::map<std::string, std::string>& services);
 
+// A view that leaves out tier numbers, and names a node instead of its address through an agent.
+View WithoutInternalNames(View view);
+
 // `members` are those of a plan, a rollout or a cluster.
 template <typename Members>
 View WithServiceNames(View view, const Members& members) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <sstream>
 #include <utility>
 
 #include "common/base/words.h"
@@ -139,6 +140,27 @@ std::string DashboardsInWords(const v1::Plan& plan) {
          ", and may migrate its saved objects to a new index";
 }
 
+// The releases on OpenSearch's page whose changes docs/reference/versions.md lists without a check.
+std::string UncheckedChanges(const v1::Plan& plan) {
+  const auto minor_of = [](const std::string& version) {
+    std::pair<int, int> numbers{-1, -1};
+    char dot = 0;
+    std::istringstream(version) >> numbers.first >> dot >> numbers.second;
+    return numbers;
+  };
+  const auto from = minor_of(plan.from_version());
+  const auto to = minor_of(plan.final_version().empty() ? plan.to_version() : plan.final_version());
+  std::vector<std::string> crossed;
+  for (const char* release : {"2.0", "2.5", "2.18", "2.19", "3.0"}) {
+    if (from.first > 0 && from < minor_of(release) && minor_of(release) <= to)
+      crossed.emplace_back(release);
+  }
+  const auto is_node = [](const v1::PlannedMember& one) { return !one.roles().empty(); };
+  if (crossed.empty() || std::ranges::none_of(plan.members(), is_node)) return "";
+  return "breaking changes in " + ListInWords(crossed) +
+         " that no check covers: https://docs.opensearch.org/latest/breaking-changes/";
+}
+
 void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
   const auto row = [&](const std::string& label, const std::string& value,
                        Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
@@ -155,6 +177,7 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
   }
   view.in_fleet ? row("Impact", ImpactInWords(plan)) : row("Downtime", DowntimeInWords(plan));
   row("Dashboards", DashboardsInWords(plan));
+  if (plan.undoes().empty()) row("To read", UncheckedChanges(plan));
   if (plan.backup_only())
     row("", "about " + Brief(ToMillis(plan.expected())) +
                 "; only snapshots need none: drover snapshot setup " + plan.cluster());
