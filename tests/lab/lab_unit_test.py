@@ -188,6 +188,8 @@ class CompanionTest(unittest.TestCase):
     """The stand-in for Dashboards serves as Dashboards does."""
 
     PORT = 15601
+    GREEN = '{"status":{"overall":{"state":"green"},"statuses":[{"state":"green","message":""}]}}'
+    NOT_READY = "OpenSearch Dashboards server is not ready yet"
 
     def _nodes(self, *versions: str) -> str:
         body = json.dumps({"nodes": {str(i): {"version": v} for i, v in enumerate(versions)}}).encode()
@@ -229,17 +231,14 @@ class CompanionTest(unittest.TestCase):
 
     def test_it_serves_with_nodes_of_its_own_minor_or_a_later_one(self):
         for own, nodes in (("2.17.1", ("2.17.1",)), ("2.17.1", ("2.17.1", "2.19.1")), ("2.19.1", ("2.19.1", "2.19.4"))):
-            self.assertEqual(self._answer(own, self._nodes(*nodes)), ("ok", 0), (own, nodes))
+            self.assertEqual(self._answer(own, self._nodes(*nodes)), (self.GREEN, 0), (own, nodes))
 
     def test_it_does_not_with_an_older_one_with_another_major_or_with_none(self):
         dead = "http://127.0.0.1:9"
-        for endpoints, word in ((self._nodes("2.19.1", "2.17.1"), "a node runs 2.17"), (self._nodes("3.8.0"), "runs 3.8"),
-                                (dead, "no node answers")):
-            text, check = self._answer("2.19.1", endpoints)
-            self.assertIn(word, text)
-            self.assertEqual(check, 1)
-        self.assertEqual(self._answer("2.19.1", f"{dead},{self._nodes('2.19.1')}"), ("ok", 0))
-        self.assertEqual(self._answer("2.19.1", self._nodes("2.19.1"), fault="1"), ("made to fail", 1))
+        for endpoints in (self._nodes("2.19.1", "2.17.1"), self._nodes("3.8.0"), dead):
+            self.assertEqual(self._answer("2.19.1", endpoints), (self.NOT_READY, 1))
+        self.assertEqual(self._answer("2.19.1", f"{dead},{self._nodes('2.19.1')}"), (self.GREEN, 0))
+        self.assertEqual(self._answer("2.19.1", self._nodes("2.19.1"), fault="1"), (self.NOT_READY, 1))
 
     def test_the_files_name_it(self):
         spec = specs.plan("demo", "2.17.1", ["h1", "h2"], 1, "256m", "plain", 10)

@@ -106,7 +106,7 @@ TEST_F(LongRestoreEndTest, WhatOnlyTheAdminCertificateRestoresIsLeftOut) {
   EXPECT_THAT(restore.out, AllOf(HasSubstr("shop"), HasSubstr(".flow-free")));
   EXPECT_THAT(restore.Text(), HasSubstr(".plugins-flow-config is skipped"));
   const Outcome check = Drover({"cluster", "check", name(), "--to", "2.19.4"});
-  EXPECT_THAT(check.Text(), HasSubstr("plugins.security.system_indices"));
+  EXPECT_THAT(check.Text(), HasSubstr("needs the admin certificate"));
 }
 
 }  // namespace

@@ -52,7 +52,7 @@ const std::vector<Room> kRooms = {
     // These two do not depend on the operations.
     {"agent/compose/containers",
      {"agent/registry/registry_http.h", "common/", "agent/compose/project/", "agent/docker/",
-      "agent/volumes/", "agent/policy/", "drover/agent/"}},
+      "agent/volumes/", "agent/policy/", "drover/agent/", "nlohmann/"}},
     {"agent/compose/inspection",
      {"common/", "agent/compose/containers/", "agent/compose/editing/", "agent/compose/project/",
       "agent/compose/verbs.h", "agent/docker/", "agent/policy/", "agent/process/",

@@ -1,5 +1,5 @@
 // The preflight checks (opensearch.md section 4a). Each is one file: what it asks, what it finds,
-// what to do about it. Adding one is its file, its test and its page in docs/checks.
+// what to do about it. Adding one is its file, its test and its section in docs/checks.
 #ifndef DROVER_CONTROLLER_ROLLOUT_CHECKS_CHECKS_H_
 #define DROVER_CONTROLLER_ROLLOUT_CHECKS_CHECKS_H_
 
@@ -65,7 +65,7 @@ struct Finding {
 // Whether a check's pass still holds when a node stops.
 enum class Repeat {
   kNeverChanges,  // nothing that it reads can change during a rollout
-  kOnce,          // deliberately; docs/checks/README.md says why
+  kOnce,          // deliberately; docs/internals/checks.md says why
   kEachStop,      // it runs again before each stop (gate/repeated_checks.h)
   kAfterDelay,    // the same, but only after a pause or some minutes: it is slow (gate/recheck.h)
   // The rollout itself changes what it reads, so a rule of the stop gate or of the agent takes its

@@ -383,7 +383,8 @@ TEST_F(AttentionTest, TheItemOfAMissingNodeGivesItsVerdict) {
       "health {verdict: 'failed' cause: 'exited' text: 'has exited: x' root_cause: 'x'}}");
   logs_.sample = NextSample(logs_, seen, state_.now);
   ASSERT_EQ(Kinds(), "cluster_node_missing?");
-  EXPECT_EQ(First().reason(), "logs is up\nn3 has exited: x");
+  EXPECT_EQ(First().reason(),
+            "logs is up\nn3 has exited: x\nIf it is gone for good: drover host add --cluster logs");
   EXPECT_EQ(First().command(), "drover repair logs");
   SetRollout("PAUSED", "next_steps {command: 'on'} next_steps {command: 'back'}");
   ASSERT_EQ(Kinds(), "cluster_node_missing?");

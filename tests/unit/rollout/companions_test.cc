@@ -205,7 +205,9 @@ TEST(Companions, ARollbackTakesThemBack) {
   h.companions = undone.companions;
   for (auto& [name, companion] : h.companions) companion.opened.clear();  // they have no volume
   h.after_step = [](const Rollout& rollout) {
-    if (!AnyCompanionTouched(rollout)) return;
+    // They stop with the nodes, and start after them.
+    const auto has_gone_on = [](const MemberState& one) { return one.step >= MemberStep::kUp; };
+    if (std::ranges::none_of(rollout.companions, has_gone_on)) return;
     for (const MemberState& m : rollout.members) EXPECT_EQ(m.step, MemberStep::kDone);
   };
   h.Ask(Request::kStart);

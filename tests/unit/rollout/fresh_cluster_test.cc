@@ -110,8 +110,7 @@ TEST_F(FreshClusterTest, AMissingAdminCertificateBlocksOnceWithTheCommands) {
   world.restore_validation = FailedPrecondition("404: no such index [logs-app]");
   const std::vector<CheckResult> checks = RunUndoChecks(plan, world);
   EXPECT_THAT(FindCheck(checks, "B5")->remedy,
-              AllOf(HasSubstr("drover cluster apply FILE"), HasSubstr("docker cp "),
-                    HasSubstr("/config/kirk-key.pem")));
+              HasSubstr("--admin-certificate FILE --admin-key FILE"));
   EXPECT_EQ(FindCheck(checks, "B7")->verdict, Verdict::kNotChecked);
 }
 

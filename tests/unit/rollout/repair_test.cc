@@ -367,15 +367,18 @@ TEST_F(RepairTest, ANodeThatRejectsRequestsIsRestartedOnceItsFileHasChanged) {
   EXPECT_FALSE(Nodes()[1].down);
   EXPECT_EQ(AdviceForRunningNode(Nodes()[1], HealthySpec(), world_).value().command,
             "drover restart " + HealthySpec().name);
-  Service("h1").differences =
-      Service("h2").differences = {{DifferenceKind::kVariable, "OPENSEARCH_JAVA_OPTS"}};
+  for (const char* host : {"h1", "h2"})
+    Service(host).differences.emplace_back().kind = DifferenceKind::kVariable;
   EXPECT_FALSE(Nodes()[0].down);
   EXPECT_TRUE(Nodes()[1].down);
 }
 
 TEST_F(RepairTest, ALostQuorumNamesOnlyTheVolumeOfAVoter) {
-  facts_["h1"]->unused_volumes = {{.name = "voter", .node_id = "AbC"},
-                                  {.name = "other", .node_id = "XyZ"}};
+  for (const auto& [name, node_id] : {std::pair("voter", "AbC"), std::pair("other", "XyZ")}) {
+    UnusedVolume& volume = facts_["h1"]->unused_volumes.emplace_back();
+    volume.name = name;
+    volume.node_id = node_id;
+  }
   const std::string text =
       AdviceForLostQuorum(
           Nodes()[0],
@@ -392,8 +395,11 @@ TEST_F(RepairTest, StartsOnlyTheDependenciesThatWereStoppedWithTheNode) {
   ProjectView project = Project(world_, "h1");
   for (const auto& [name, exited] :
        {std::pair("collector", stop + Millis(1)), std::pair("job", stop - Millis(9000))}) {
-    project.services.push_back(
-        {.name = name, .container = ContainerView{.state = "exited", .finished_at = exited}});
+    ServiceView& service = project.services.emplace_back();
+    service.name = name;
+    service.container = ContainerView{};
+    service.container->state = "exited";
+    service.container->finished_at = exited;
     project.services.front().depends_on[name] = "service_started";
   }
   EXPECT_EQ(DescribeDependencies(project.services.front(), project),

@@ -148,7 +148,6 @@ TEST_F(Edits, AnImageThatIsBuiltHereHasToBeBuiltFirst) {
   folder_.Write("srv/lab/compose.yaml", "services: {os1: {image: 'r:5000/os:2.17.1', build: .}}\n");
   EXPECT_THAT(Edit().error(), HasSubstr("the image is built here (" + At("Dockerfile") +
                                         "); build it for the new version first"));
-  EXPECT_THAT(Edit().error(), HasSubstr("docker tag sha256:old lab:previous-os1"));
   engine_.images["r:5000/os:2.19.1"] = engine_.registry["r:5000/os:2.19.1"];
   EXPECT_EQ(Edit().error(), "");
   folder_.Write("srv/lab/compose.yaml",

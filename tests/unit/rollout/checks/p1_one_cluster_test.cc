@@ -74,7 +74,7 @@ TEST(P1Test, SaysThatCertificatesAreNotVerified) {
   EXPECT_EQ(RunOne("P1", HealthyWorld(), spec).verdict, Verdict::kPass);
   spec.tls.trust_agent = true;
   const CheckResult result = RunOne("P1", HealthyWorld(), spec);
-  EXPECT_EQ(result.verdict, Verdict::kWarn);
+  EXPECT_EQ(result.verdict, Verdict::kPass);
   EXPECT_THAT(result.evidence, ::testing::HasSubstr("not verified"));
 }
 

@@ -76,11 +76,10 @@ TEST(P32Test, ABuiltServiceIsToldToBuildWithItsHostsCompose) {
     NewImageOn(world, host.name).present = false;
     NewImageOn(world, host.name).not_found = "manifest unknown";
   }
-  for (const char* id : {"P23", "P32"}) {
-    EXPECT_THAT(
-        RunOne(id, world).remedy,
-        ::testing::ContainsRegex("Dockerfile.*docker-compose build opensearch.*--from-files"));
-  }
+  EXPECT_THAT(RunOne("P23", world).remedy,
+              ::testing::ContainsRegex(
+                  "Dockerfile.*docker tag .*docker-compose build opensearch.*--from-files"));
+  EXPECT_EQ(RunOne("P32", world).remedy, "");
   for (const CheckResult& check : RunChecks(UpgradeRequest(), HealthySpec(), world)) {
     EXPECT_EQ(check.remedy.find("--image"), std::string::npos) << check.id;
   }
