@@ -6,9 +6,19 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/snapshotting.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
 namespace {
+
+// Then only the nodes' start may be left.
+bool HasRestoredEveryVolume(const Rollout& rollback) {
+  if (rollback.plan->undo->tier != 2) return false;
+  for (size_t i = 0; i < rollback.members.size(); ++i) {
+    if (AwaitsReplacement(rollback.plan->members[i], rollback.members[i])) return false;
+  }
+  return true;
+}
 
 std::vector<std::string> RequestsLeft(const Rollout& rollout) {
   std::vector<std::string> requests;
@@ -97,7 +107,7 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
 }
 
 std::vector<StackProblem> ProblemsLeft(const Rollout& rollout) {
-  if (!IsRevertible(rollout)) return rollout.stack.problems;
+  if (!IsRevertible(rollout) || HasRestoredEveryVolume(rollout)) return rollout.stack.problems;
   return {
       {"the rollback has replaced data and is not finished, so indexes may be missing. To "
        "finish it: drover rollout rollback " +
