@@ -255,6 +255,10 @@ void WorldObserver::FindAdoptable(const rollout::ClusterSpec& spec, opensearch::
     if (snapshot.origin->cluster_uuid != world->cluster.cluster_uuid) continue;
     if (!newest || snapshot.ended_at > newest->ended_at) newest = snapshot;
   }
+  // The cluster has been rolled back since, and cannot restore it.
+  const auto lowest = rollout::LowestVersion(world->cluster);
+  if (newest && lowest && lowest < rollout::ParseVersion(newest->origin->from_version))
+    newest.reset();
 }
 
 std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
