@@ -171,7 +171,7 @@ class OwnProjectTest(SingleHostCase):
         self.seed()
         before = self.snapshot()
         self.expect(self.drover(*UPGRADE, directory=self.directory.parent.parent / "bin"), 1, f"the project in {self.directory}/docker")
-        self.expect(self.drover(*UPGRADE[:-1]), 2, "downtime", "affects dashboards", "--accept-downtime")
+        self.expect(self.drover(*UPGRADE[:-1]), 2, "downtime", "Dashboards is unavailable", "--accept-downtime")
         self.assertEqual(self.snapshot(), before)
 
         master, slave = pty.openpty()
