@@ -143,7 +143,7 @@ Status Repository::RunOnce(std::vector<std::string> arguments, const std::string
   return is_incomplete ? DataLoss(Joined(said, "\n  ")) : Unavailable(Joined(said, "\n  "));
 }
 
-Status Repository::Run(std::vector<std::string> arguments, const std::string& directory,
+Status Repository::Run(const std::vector<std::string>& arguments, const std::string& directory,
                        const OnMessage& on_message) const {
   const auto until =
       std::chrono::steady_clock::now() + std::min(kLockWait, transfer_limit_.value_or(kLockWait));

@@ -39,7 +39,8 @@ class Repository {
 
   // Runs `restic --json` in `directory`. It can use the terminal, and ends with this process. It
   // removes stale locks, and waits for others.
-  [[nodiscard]] Status Run(std::vector<std::string> arguments, const std::string& directory = "/",
+  [[nodiscard]] Status Run(const std::vector<std::string>& arguments,
+                           const std::string& directory = "/",
                            const OnMessage& on_message = nullptr) const;
 
   // The same, but fails at a lock.

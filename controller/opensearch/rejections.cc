@@ -44,7 +44,7 @@ StatusOr<Rejections> ReadParentBreakers(RestClient& client) {
 }  // namespace
 
 StatusOr<Rejections> ObserveRejections(RestClient& client) {
-  DROVER_ASSIGN_OR_RETURN(const Rejections first, ReadParentBreakers(client));
+  DROVER_ASSIGN_OR_RETURN(Rejections first, ReadParentBreakers(client));
   if (first.empty()) return first;
   // A busy node reaches the limit just before a garbage collection.
   std::this_thread::sleep_for(std::chrono::seconds(1));

@@ -59,7 +59,8 @@ class LongRepositoryTest(ResticCase):
         return process
 
     def test_faults_then_a_copy(self):
-        service = node("opensearch", images.reference("${VERSION}"), ["discovery.type=single-node", "path.repo=/tmp"], [f"data:{HOME}/data"])
+        service = node("opensearch", images.reference("${VERSION}"), ["discovery.type=single-node", "path.repo=/tmp"],
+                       [f"data:{HOME}/data"])
         write_file(self.directory / "compose.yaml", f"services:\n{service}{OTHERS}volumes: {{data: {{}}, cache: {{}}}}\n")
         write_file(self.directory / ".env", f"VERSION={OLD}\n")
         self.shell(*self.compose, "up", "-d")

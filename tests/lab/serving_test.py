@@ -111,7 +111,8 @@ class LongTest(ServingCase):
         self.start(COLLECTOR, names=())
         self.start_one(logging, COLLECTOR)
         self.shell(*self.compose, "stop")
-        self.shell("docker", "run", "-d", "--name", "other-search", "-p", f"{PORT}:9200", "--entrypoint", "sleep", images.reference(OLD), "999")
+        self.shell("docker", "run", "-d", "--name", "other-search", "-p", f"{PORT}:9200",
+                   "--entrypoint", "sleep", images.reference(OLD), "999")
         self.addCleanup(self.try_shell, "docker", "rm", "-f", "other-search")
         output = self.says(("repair", ".", "--yes"), f"The container other-search has port {PORT}", status=REFUSED)
         self.assertNotIn("trial", output)

@@ -66,7 +66,8 @@ class LongTest(HostAddCase):
     def change_password(self):
         self.set_password(PASSWORDS[1])
         command = self.printed(self.status_with("refuses Drover's login"), r"host add \S+ \S+")
-        self.shown(self.ended(Terminal(command).answer("[owner]:", "\n").answer("Password of", f"{PASSWORDS[1]}\n").answer("[none]:", "\n")))
+        self.shown(self.ended(Terminal(command).answer("[owner]:", "\n").answer("Password of", f"{PASSWORDS[1]}\n")
+                              .answer("[none]:", "\n")))
         self.status_with("nothing needs attention")
 
     def upgrade_and_roll_back(self):

@@ -6,6 +6,7 @@
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/host_add/this_machine.h"
 #include "controller/cli/local/calls.h"
+#include "controller/cli/render/text.h"
 
 namespace drover::cli {
 namespace {

@@ -124,7 +124,7 @@ std::string WithCommentsOf(const std::string& old, const std::string& fresh) {
 // Changes the value of one top-level key, and keeps the text of the others.
 StatusOr<ClusterFile> Edited(const ClusterFile& file, const std::string& key,
                              const std::function<void(YAML::Node&)>& change) {
-  DROVER_ASSIGN_OR_RETURN(const ClusterFile whole, Rewritten(file, file.is_generated, change));
+  DROVER_ASSIGN_OR_RETURN(ClusterFile whole, Rewritten(file, file.is_generated, change));
   const size_t body = file.is_generated ? file.text.find('\n') + 1 : 0;
   std::string text = file.text.substr(body);
   const auto old = FindTopLevelKey(text, key), fresh = FindTopLevelKey(whole.text, key);

@@ -1,3 +1,5 @@
+#include <gmock/gmock.h>
+
 #include <algorithm>
 #include <iomanip>
 #include <sstream>
@@ -60,15 +62,15 @@ TEST_F(ExamplesTest, TheShortHelpFitsAScreenAndNamesOnlyOptionsThatExist) {
     EXPECT_LE(std::ranges::count(help, '\n'), 22) << help;
     for (const std::string& line : HelpSection(help, "Options:")) {
       EXPECT_LE(line.size(), 80U) << line;
-      EXPECT_TRUE(Has(whole, ShellWords(line).front())) << command << line;
+      EXPECT_THAT(whole, ::testing::HasSubstr(ShellWords(line).front())) << command << line;
     }
     for (const char* syntax : {"Excludes:", "Needs:", "REQUIRED", ":{"})
-      EXPECT_FALSE(Has(whole, syntax)) << command << " " << syntax;
+      EXPECT_EQ(whole.find(syntax), std::string::npos) << command << " " << syntax;
   }
   EXPECT_EQ(Run({"help"}).out, Run({"--help"}).out);
-  EXPECT_TRUE(Has(Run({"help", "upgarde"}).err, "did you mean `upgrade`?"));
-  EXPECT_TRUE(Has(Run({"resume"}).err, "did you mean `rollout resume`?"));
-  EXPECT_TRUE(Has(Run({"rollback"}).err, "drover rollback ."));
+  EXPECT_THAT(Run({"help", "upgarde"}).err, ::testing::HasSubstr("did you mean `upgrade`?"));
+  EXPECT_THAT(Run({"resume"}).err, ::testing::HasSubstr("did you mean `rollout resume`?"));
+  EXPECT_THAT(Run({"rollback"}).err, ::testing::HasSubstr("drover rollback ."));
 }
 
 }  // namespace
