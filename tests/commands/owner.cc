@@ -135,8 +135,8 @@ void Owner::CarryOut(const std::string& instruction) {
 
 void Owner::Follow(const std::string& printed, const std::function<bool()>& during) {
   // The first would accept a loss unread, and the others need what this installation lacks.
-  if (StartsWithAny(printed,
-                    {"drover dismiss", "drover token", "drover snapshot", "drover cluster apply"}))
+  if (StartsWithAny(printed, {"drover dismiss", "drover token", "drover snapshot",
+                              "drover cluster apply", "drover host add"}))
     return;
   if (!printed.starts_with("drover ")) {
     CarryOut(printed);

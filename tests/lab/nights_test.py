@@ -59,6 +59,7 @@ class LongTest(SafeguardCase):
 
     def service(self, watch):
         [line] = [line for line in UNIT.read_text().splitlines() if line.startswith("ExecStart=")]
+        line = line.replace(" --min-release-age 3d", "")  # the lab has just built its images
         return [word.replace("%f", str(self.directory)) for word in shlex.split(line)[1:]] + ["--min-healthy-time", watch]
 
     def night(self, status, version, *texts):

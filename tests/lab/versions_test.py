@@ -36,7 +36,7 @@ class VersionsCase(SafeguardCase):
 class LongUnattendedTest(VersionsCase):
     def unit_command(self):
         [line] = [line for line in UNIT.read_text().splitlines() if line.startswith("ExecStart=")]
-        line += " --min-healthy-time 2s"
+        line = line.replace(" --min-release-age 3d", "") + " --min-healthy-time 2s"  # the lab has just built its images
         return [word.replace("%f", str(self.directory)) for word in shlex.split(line)[1:]]
 
     def backups(self):
