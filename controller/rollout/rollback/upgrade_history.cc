@@ -39,6 +39,12 @@ bool RestoresOlderVersion(const Rollout& restore, const Rollout& upgrade) {
          ParseVersion(restore.plan->Target()) < ParseVersion(upgrade.plan->Target());
 }
 
+// Such a repair has backups of only some nodes, so the way back is that of the upgrade.
+bool ReplacesFailedPatch(const Rollout& repair, const Rollout& upgrade) {
+  return repair.plan->request.repair && !HasRollback(repair) &&
+         upgrade.phase != Phase::kSucceeded && repair.plan->from_version == upgrade.plan->Target();
+}
+
 // The history knows nothing of that, and its advice would lead further back.
 Status CheckNoUpgradeByHand(const Plan& rollback, const ClusterObservation& cluster) {
   const auto version = [](const NodeView& node) { return ParseVersion(node.version); };
@@ -130,8 +136,9 @@ const Rollout& UpgradeHistory::OriginOf(const Rollout& rollout) const {
     if (plan.adopted) {
       if (earlier.id.str() == plan.adopted->rollout) origin = &earlier;
     } else if (HasChangedVersion(earlier)) {
-      const bool continues =
+      const bool has_same_target =
           (plan.mixed_versions || plan.request.repair) && earlier.plan->Target() == plan.Target();
+      const bool continues = has_same_target || ReplacesFailedPatch(*origin, earlier);
       if (!continues || earlier.plan->undo) break;
       origin = &earlier;
     }
@@ -211,9 +218,9 @@ const Rollout* UpgradeHistory::LastUpgrade() const {
     const bool is_open = !HasEnded(one.phase);
     if (&one == origin || attempted.contains(one.id.str()) || HasRollback(one)) return &one;
     if (!is_open && !NewImageRan(one) && one.phase != Phase::kSucceeded) continue;
-    // The rollback of an upgrade ends an open repair, but no other open rollout.
+    // An open upgrade that has changed nothing needs only an abort.
     origin = &OriginOf(one);
-    if (origin == &one || (is_open && !one.plan->request.repair)) return &one;
+    if (origin == &one || (is_open && !one.plan->request.repair && !NewImageRan(one))) return &one;
   }
   return nullptr;
 }
