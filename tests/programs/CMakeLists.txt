@@ -13,7 +13,7 @@ add_test(NAME install_into_prefix
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR})
 set_tests_properties(install_into_prefix join_tokens PROPERTIES LABELS unit TIMEOUT 300)
 
-foreach(name attention mail released_database single_host)
+foreach(name attention guides mail released_database single_host)
   add_test(NAME ${name}_programs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${PROJECT_BINARY_DIR}/bin)
   set_tests_properties(${name}_programs PROPERTIES LABELS unit TIMEOUT 300)
 endforeach()
