@@ -191,6 +191,17 @@ std::vector<std::string> Labels(Connection& connection) {
   return {out.begin(), out.end()};
 }
 
+std::vector<std::string> WaivableChecks(Connection& connection) {
+  std::vector<std::string> out;
+  v1::ListChecksResponse response;
+  Ask(connection.clusters(), &v1::ClusterService::Stub::ListChecks, v1::ListChecksRequest(),
+      response);
+  for (const v1::CheckDefinition& check : response.checks()) {
+    if (check.waivable()) out.push_back(check.id());
+  }
+  return out;
+}
+
 std::vector<std::string> SnapshotNames(Connection& connection, const std::string& cluster) {
   std::vector<std::string> out;
   v1::ListSnapshotsRequest request;
@@ -239,6 +250,7 @@ std::vector<std::string> LiveNames(Connection& connection, const std::string& ty
   if (type == "SERVICE") return HostNames(connection, true);
   if (type == "CLUSTER") return ClusterNames(connection);
   if (type == "SELECTOR") return Labels(connection);
+  if (type == "CHECK") return WaivableChecks(connection);
   if (type == "OPERATOR") return OperatorNames(connection);
   if (type == "ROLLOUT") return RolloutIds(connection);
   if (type == "SNAPSHOT" && !before.empty()) return SnapshotNames(connection, before.front());

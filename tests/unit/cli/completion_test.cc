@@ -49,6 +49,16 @@ TEST_F(CompletionTest, LiveNames) {
   EXPECT_EQ(Complete({"host", "show", "h1", ""}), "");
 }
 
+TEST_F(CompletionTest, ChecksThatCanBeWaived) {
+  clusters_.definitions.Clear();
+  for (const std::string id : {"P1", "P16"}) {
+    v1::CheckDefinition& check = *clusters_.definitions.add_checks();
+    check.set_id(id);
+    check.set_waivable(id != "P1");
+  }
+  EXPECT_EQ(Complete({"upgrade", "search", "--waive", "P"}), "P16\n");
+}
+
 TEST_F(CompletionTest, SelectorsConditionByCondition) {
   v1::Cluster& cluster = *clusters_.clusters.mutable_clusters(0);
   (*cluster.mutable_labels())["env"] = "prod";
