@@ -96,8 +96,7 @@ StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const Wor
       if (image.reference == node.service.image) node.image_version = VersionInImage(image);
     }
     const bool serves = world.cluster.NodeWithId(node.facts().node_id) != nullptr;
-    node.is_stuck = node.health.cause == health::Cause::kRejectsRequests ||
-                    AwaitsEditedSettings(node.service, node.health, world);
+    node.is_stuck = IsStuck(node.service, node.health, world);
     node.down = (!serves && (node.health.needs_start || CannotJoin(node, world.cluster))) ||
                 AwaitsEditedSettings(node.service, node.health, world);
   }

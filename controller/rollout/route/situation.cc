@@ -34,8 +34,7 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
   node.is_down = (health.needs_start && match.node == nullptr) ||
                  (service.container && KeepsCrashing(health, *service.container, world.at));
   node.has_failed = node.is_down && health.HasFault();
-  node.is_stuck = !node.is_down && (health.cause == health::Cause::kRejectsRequests ||
-                                    AwaitsEditedSettings(service, health, world));
+  node.is_stuck = !node.is_down && IsStuck(service, health, world);
   node.state = health.what;
   node.file_image = service.image;
   if (service.container) node.image = service.container->image;

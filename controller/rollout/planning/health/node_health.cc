@@ -110,6 +110,11 @@ bool AwaitsEditedSettings(const ServiceView& service, const health::NodeHealth& 
          !health.needs_start && std::ranges::any_of(service.differences, is_setting);
 }
 
+bool IsStuck(const ServiceView& service, const health::NodeHealth& health, const World& world) {
+  return health.cause == health::Cause::kRejectsRequests ||
+         AwaitsEditedSettings(service, health, world);
+}
+
 health::NodeHealth HealthOf(const std::optional<ContainerView>& container, Time now) {
   return health::JudgeNode({.container = FactsOf(container, now)});
 }

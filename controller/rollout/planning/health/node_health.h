@@ -25,6 +25,8 @@ bool IsContainerOutdated(const ServiceView& service);
 // It runs but does not serve, and its Compose file has changed since its start.
 bool AwaitsEditedSettings(const ServiceView& service, const health::NodeHealth& health,
                           const World& world);
+// It runs but does not serve, and a restart may cure that.
+bool IsStuck(const ServiceView& service, const health::NodeHealth& health, const World& world);
 
 // The verdict that a container gives without the cluster.
 health::NodeHealth HealthOf(const std::optional<ContainerView>& container, Time now);
