@@ -28,12 +28,6 @@ bool HasEditedFile(const ContainerDetail& container) {
 
 }  // namespace
 
-bool LooksLikeDashboards(const ContainerDetail& container) {
-  std::string image = container.image.substr(container.image.rfind('/') + 1);
-  image.resize(std::min(image.size(), image.find_first_of(":@")));
-  return image.ends_with("dashboards") || image == "wazuh-dashboard";
-}
-
 health::DashboardsRun DashboardsRuns::Ask(const ContainerDetail& container) const {
   const std::optional<int> exit_code = ReadLastExit(engine_, container).code;
   const bool runs = container.state == "running";

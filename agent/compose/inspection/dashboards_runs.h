@@ -12,8 +12,6 @@
 
 namespace drover::agent {
 
-bool LooksLikeDashboards(const ContainerDetail& container);
-
 // Thread safe.
 class DashboardsRuns {
  public:

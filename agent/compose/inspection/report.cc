@@ -15,6 +15,7 @@
 #include "common/base/capabilities.h"
 #include "common/base/files.h"
 #include "common/base/words.h"
+#include "common/health/dashboards_image.h"
 #include "common/rpc/limits.h"
 #include "common/rpc/proto_time.h"
 
@@ -164,7 +165,7 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
       service->mutable_container()->set_image_id(LocalImageId(engine, *detail));
     if (LooksLikeNode(*detail)) {
       FillRun(runs->Read(*detail, fresh), service->mutable_container()->mutable_run());
-    } else if (LooksLikeDashboards(*detail)) {
+    } else if (health::IsDashboardsImage(detail->image)) {
       FillDashboardsRun(runs->dashboards().Read(*detail),
                         service->mutable_container()->mutable_dashboards());
     }

@@ -84,6 +84,7 @@ std::string EditedLine(const ImageEdit& edit) {
          (edit.variables.empty() ? "" : " (" + drover::Joined(edit.variables, ", ") + ")");
 }
 
+// A vendor's build is not meant: its tags are not the versions of OpenSearch.
 bool IsDashboards(const std::string& image) {
   const std::string repository = ParseImage(image).repository;
   const std::string name = repository.substr(repository.rfind('/') + 1);

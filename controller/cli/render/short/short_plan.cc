@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/words.h"
+#include "common/health/dashboards_image.h"
 #include "controller/cli/facts.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/format.h"
@@ -121,20 +122,25 @@ std::string DowntimeInWords(const v1::Plan& plan) {
                                                  : "the only cluster manager restarts");
 }
 
+std::pair<int, int> MajorAndMinor(const std::string& version) {
+  std::pair<int, int> numbers{-1, -1};
+  char dot = 0;
+  std::istringstream(version) >> numbers.first >> dot >> numbers.second;
+  return numbers;
+}
+
 std::string DashboardsInWords(const v1::Plan& plan) {
   const auto is_dashboards = [](const v1::PlannedMember& one) {
-    return one.to_image().find("dashboard") != std::string::npos;
+    return health::IsDashboardsImage(one.to_image());
   };
   if (std::ranges::none_of(plan.companions(), is_dashboards)) return "";
   if (!plan.undoes().empty())
     return plan.tier() == 3 ? "is stopped until the snapshot is restored"
                             : "restarts after the nodes";
-  const auto major = [](const std::string& version) {
-    return version.substr(0, version.find('.'));
-  };
+  const int major = MajorAndMinor(plan.to_version()).first;
   const bool turns_red =
-      !plan.members().empty() && major(plan.from_version()) != major(plan.to_version());
-  return (turns_red ? "does not work from the first " + major(plan.to_version()) +
+      !plan.members().empty() && MajorAndMinor(plan.from_version()).first != major;
+  return (turns_red ? "does not work from the first " + std::to_string(major) +
                           ".x node until it is upgraded after the last one"
                     : std::string("is unavailable while it restarts")) +
          ", and may migrate its saved objects to a new index";
@@ -142,17 +148,12 @@ std::string DashboardsInWords(const v1::Plan& plan) {
 
 // The releases on OpenSearch's page whose changes docs/reference/versions.md lists without a check.
 std::string UncheckedChanges(const v1::Plan& plan) {
-  const auto minor_of = [](const std::string& version) {
-    std::pair<int, int> numbers{-1, -1};
-    char dot = 0;
-    std::istringstream(version) >> numbers.first >> dot >> numbers.second;
-    return numbers;
-  };
-  const auto from = minor_of(plan.from_version());
-  const auto to = minor_of(plan.final_version().empty() ? plan.to_version() : plan.final_version());
+  const auto from = MajorAndMinor(plan.from_version());
+  const auto to =
+      MajorAndMinor(plan.final_version().empty() ? plan.to_version() : plan.final_version());
   std::vector<std::string> crossed;
   for (const char* release : {"2.0", "2.5", "2.18", "2.19", "3.0"}) {
-    if (from.first > 0 && from < minor_of(release) && minor_of(release) <= to)
+    if (from.first > 0 && from < MajorAndMinor(release) && MajorAndMinor(release) <= to)
       crossed.emplace_back(release);
   }
   const auto is_node = [](const v1::PlannedMember& one) { return !one.roles().empty(); };
