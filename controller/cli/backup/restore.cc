@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
+#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "common/crypto/crypto.h"
 #include "controller/cli/backup/backup.h"
@@ -89,15 +90,14 @@ class BackupRestore {
   Exit StartNodes(Session& session) {
     args_.yes = true;
     const Exit exit = StartRestoredNodes(session, args_, backup_.contents());
-    std::vector<std::string> up = TextsAt(plan_, "up");
+    const std::vector<std::string> up = TextsAt(plan_, "up");
     if (up.empty() || (exit != Exit::kOk && exit != Exit::kProblems)) return exit;
-    std::ranges::transform(up, up.begin(), ShellWord);
     const std::vector<std::string> outdated = TextsAt(plan_, "outdated");
     for (const std::string& one : outdated) session.Say(one + ".", Tone::kWarn);
     session.SayLines(
         {Line(outdated.empty() ? "To start the project's other services:"
                                : "To replace that, and start the project's other services:"),
-         Line("  " + Sanitize(Joined(up, " ")), Tone::kBold)});
+         Line("  " + Sanitize(ShellCommand(up)), Tone::kBold)});
     return exit;
   }
 

@@ -8,6 +8,7 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/gates.h"
+#include "controller/rollout/planning/match.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/repair/restored_backup.h"
 
@@ -25,7 +26,7 @@ bool RunsWithoutRepair(const Engine& e, int i, const World& world) {
   if (!e.plan().request.image.empty() && container && container->image != planned.to_image)
     return false;
   if (std::ranges::count(e.plan().request.members,
-                         planned.host + "/" + planned.project + "/" + planned.service) > 0)
+                         Place({planned.host, planned.project, planned.service, ""})) > 0)
     return false;
   const bool listens = planned.volume == VolumeChange::kNone && facts.listens == true;
   return !e.member(i).node.renewed() && (listens || NodeOf(e, i, world.cluster.nodes) != nullptr);
