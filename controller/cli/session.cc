@@ -70,6 +70,7 @@ View Session::MakeView(bool is_terminal) const {
     };
   }
   if (!view.verbose) view = WithoutInternalNames(std::move(view));
+  if (!view.verbose && !keeps_ids_) view = WithClusterNames(std::move(view), named_rollouts_);
   if (!is_terminal) return view;
   view.width = std::max(20, env_.size().columns);
   view.color =

@@ -5,6 +5,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include <chrono>
+#include <map>
 #include <string>
 
 #include "common/base/status.h"
@@ -73,6 +74,14 @@ class Session {
   void set_watch_deadline(std::chrono::steady_clock::time_point at) { watch_deadline_ = at; }
   std::chrono::steady_clock::time_point watch_deadline() const { return watch_deadline_; }
 
+  // From now on, printed commands name the cluster instead of this rollout, which must be the
+  // cluster's open or newest one.
+  void NameByCluster(const v1::Rollout& rollout) {
+    named_rollouts_[rollout.cluster()] = rollout.id();
+  }
+  // For output that is read later, when the name may stand for another rollout.
+  void KeepRolloutIds() { keeps_ids_ = true; }
+
   // Of a data move that this command has made of running nodes.
   struct MoveDowntime {
     Time began;
@@ -116,6 +125,8 @@ class Session {
   Connection* const connection_;
   const local::Mode* const local_;
   std::string last_error_;
+  std::map<std::string, std::string> named_rollouts_;  // IDs, by cluster
+  bool keeps_ids_ = false;
   std::optional<MoveDowntime> move_downtime_;
   std::chrono::steady_clock::time_point watch_deadline_ =
       std::chrono::steady_clock::time_point::max();

@@ -186,7 +186,7 @@ class OwnProjectTest(SingleHostCase):
         self.assertEqual((self.directory / "settings/versions").read_text(), f"VERSION={NEW}\n")
         self.assertEqual(self.containers()["dashboards"]["Config"]["Image"], images.reference(NEW, companion.REPOSITORY))
         output = self.expect(self.drover(*UPGRADE), 0, f"already runs {NEW}")
-        self.expect(self.type_hint(output, r"rollout show \w+"), 0, "SUCCEEDED")
+        self.expect(self.type_hint(output, r"rollout show \S+"), 0, "SUCCEEDED")
         self.expect(self.drover("rollout", "show", "."), 0, "SUCCEEDED")
         self.expect(self.drover("leftovers", "."), 0, "opensearch")
         self.expect(self.drover("rollback", ".", "--dry-run", "--yes"), 0, "the volume backup")

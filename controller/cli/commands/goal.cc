@@ -41,6 +41,7 @@ class RouteFollower {
         return session_.Fail(status);
       // An older controller has no routes. The plan reports any other error.
       if (!status.ok()) return has_gone_back ? exit : command_.plan(nullptr, is_first_);
+      if (route_.has_rollout()) session_.NameByCluster(route_.rollout());
       // Only stopped nodes are left to start. Another plan would undo an earlier upgrade.
       if (has_gone_back && (route_.step() != v1::ROUTE_STEP_REPAIR || !IsAllowed())) return exit;
       if (!IsAllowed()) return WithoutConsent();

@@ -7,6 +7,7 @@
 #include "controller/cli/facts.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/output.h"
+#include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
 #include "drover/control/v1/attention.grpc.pb.h"
 
@@ -110,6 +111,9 @@ Exit RunStatus(Session& session, const StatusArgs& args) {
   if (data.attention && !cluster.empty()) KeepItemsOf(cluster, *data.attention);
   status = FetchRecentRollouts(session, cluster, data.rollouts);
   if (!status.ok()) return FailOrShowOutage(session, data, status);
+  for (const v1::Rollout& rollout : data.rollouts.rollouts()) {
+    if (!HasEnded(rollout.state())) session.NameByCluster(rollout);
+  }
   data.campaigns = KnownCampaigns(session);
   return ShowStatus(session, data);
 }

@@ -70,6 +70,8 @@ std::string Hints::Rewrite(const std::string& text) const {
     if (begins_word && phrase != replacements_.end()) {
       result += phrase->second;
       at += phrase->first.size();
+      // A full stop would become a part of the path.
+      if (!phrase->first.ends_with('.') && result.ends_with('.') && text[at] == '.') ++at;
       continue;
     }
     if (begins_word && rest.starts_with(kProgramName)) {

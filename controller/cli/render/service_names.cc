@@ -50,4 +50,16 @@ View WithoutInternalNames(View view) {
   return view;
 }
 
+View WithClusterNames(View view, const std::map<std::string, std::string>& rollouts) {
+  view.rewrite = [rollouts, last = view.rewrite](std::string text) {
+    for (const auto& [cluster, id] : rollouts) {
+      if (id.empty() || text.find(id) == std::string::npos) continue;
+      RE2::GlobalReplace(&text, "(drover rollout [a-z-]+ )" + RE2::QuoteMeta(id) + R"(\b)",
+                         R"(\1)" + cluster);
+    }
+    return last ? last(text) : text;
+  };
+  return view;
+}
+
 }  // namespace drover::cli

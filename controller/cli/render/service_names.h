@@ -16,6 +16,9 @@ View WithServiceNames(View view, const std::map<std::string, std::string>& servi
 // A view that leaves out tier numbers, and names a node instead of its address through an agent.
 View WithoutInternalNames(View view);
 
+// A view whose commands name a cluster instead of its rollout. `rollouts` has IDs, by cluster.
+View WithClusterNames(View view, const std::map<std::string, std::string>& rollouts);
+
 // `members` are those of a plan, a rollout or a cluster.
 template <typename Members>
 View WithServiceNames(View view, const Members& members) {

@@ -183,6 +183,7 @@ void AddUnattended(ArgParser* sub, PlanArgs& args) {
 }
 
 Exit UpgradeUnattended(Session& session, const SeveralArgs& given) {
+  session.KeepRolloutIds();
   SeveralArgs args{local::WithDefaults(session, given), given.wave};
   args.yes = true;
   if (const Status valid = CheckCommand(args); !valid.ok()) return session.Fail(valid);

@@ -69,6 +69,7 @@ class RolloutWatch {
 
   bool Take(v1::WatchRolloutResponse& message) {
     if (message.has_rollout()) rollout_.Swap(message.mutable_rollout());
+    if (!rollout_.id().empty() && !HasEnded(rollout_.state())) session_.NameByCluster(rollout_);
     output_.Take(message.events());
     for (const v1::Event& event : message.events()) {
       const auto from = event.fields().find("from");

@@ -64,6 +64,14 @@ TEST_F(LocalPartsTest, HintsRepeatTheWayThatTheProgramWasRun) {
   EXPECT_EQ(hints.Rewrite(prose), prose);
 }
 
+TEST_F(LocalPartsTest, AFullStopDoesNotChangeAPath) {
+  Hints hints = MakeHints();
+  hints.KeepPathCommand("rollout abort .", "rollout abort shop");
+  const std::string typed = hints.Rewrite("Run drover rollout abort shop. Then wait.");
+  EXPECT_EQ(typed, "Run drover rollout abort . Then wait.");
+  EXPECT_EQ(hints.Rewrite(typed), typed);
+}
+
 TEST_F(LocalPartsTest, HintsNameNoSystemdUnit) {
   for (const std::string unit : {"drover-agent", "drover-controller"}) {
     EXPECT_EQ(MakeHints().Rewrite("run `systemctl status " + unit + "`"),

@@ -8,7 +8,7 @@ from ..shell import LabError
 
 COMMAND = re.compile(
     r"\bdrover (?P<words>(?:--local )?(?:rollout |cluster )?"
-    r"(?P<verb>resume|approve|adopt|upgrade|pause|abort|rollback|revert|watch|check|plan|apply) (?:[0-9a-f]{8}|scenario)\b"
+    r"(?P<verb>resume|approve|adopt|upgrade|pause|abort|rollback|revert|watch|check|plan|apply) (?:(?:[0-9a-f]{8}|scenario)\b|\.(?!\S))"
     r"(?: --(?:tier|to|strategy|image|skip|waive|reason) \S*\w| --[a-z-]+)*)"
 )
 FORWARD = ("resume", "approve", "adopt", "upgrade", "apply")
