@@ -187,7 +187,11 @@ void AddCompanions(const Rollout& undone, const World& world, Plan* plan) {
     const bool from_files = plan->request.from_files;
     if (service == nullptr) continue;
     const bool old_container = !service->container || HasOldImage(was, *service->container);
-    if (from_files ? old_container : service->image == before) continue;
+    // Whatever its version, Dashboards would write to the emptied cluster.
+    const bool must_stop = plan->request.tier == 3 && service->container &&
+                           service->container->state == "running" &&
+                           (service->container->dashboards || IsDashboards(was.to_image));
+    if (!must_stop && (from_files ? old_container : service->image == before)) continue;
     PlannedMember companion = was;
     companion.from_image = service->image;
     companion.image_id = service->container ? service->container->image_id : "";

@@ -386,5 +386,21 @@ TEST(DashboardsVersionTest, ItIsUpgradedWithoutStoppingANode) {
   EXPECT_THAT(h.verbs(), Contains(HasSubstr("SetImage")));
 }
 
+TEST(CompanionsTest, ARollbackFromTheSnapshotAlsoStopsOneThatWasNotUpgraded) {
+  Harness undone = Cluster();
+  undone.Ask(Request::kStart);
+  undone.Run();
+  World world = testing::Told(undone.Now());
+  for (const char* host : {"h1", "h2"})
+    world.projects.at({host, "ui"}) = WorldWithCompanions().projects.at({host, "ui"});
+  world.projects.at({"h2", "ui"}).services.front().container->state = "exited";
+  const auto request = UndoRequest(undone.rollout(), 3, world);
+  ASSERT_TRUE(request.ok()) << request.status();
+  const auto plan = MakeUndoPlan(PlanId("b0b0b0b0"), *request, undone.rollout(), Spec(), world, {});
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  ASSERT_EQ(plan->companions.size(), 1U);
+  EXPECT_EQ(plan->companions.front().name, "dash@h1");
+}
+
 }  // namespace
 }  // namespace drover::rollout
