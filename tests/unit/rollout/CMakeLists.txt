@@ -15,5 +15,5 @@ drover_test(drover_rollout_test unit
     state_table.cc state_table_test.cc step_test.cc telling_test.cc undo_basis_test.cc version_test.cc voting_test.cc waits_test.cc
     evidence_test.cc interrupting_test.cc membership_test.cc node_state_test.cc
     red_indexes_test.cc repair_test.cc safeguards_test.cc snapshotting_test.cc wanted_image_test.cc snapshot_inventory_test.cc
-    node_return_test.cc repeated_checks_test.cc goals_test.cc
+    node_return_test.cc repeated_checks_test.cc goals_test.cc serving_test.cc
   DEPENDS drover_world_builder drover_index_calls drover_rollout drover_base)

@@ -41,15 +41,15 @@ std::string RejectionOf(const Match& match, const ClusterSpec& spec, const World
              : "";
 }
 
-// Those that have not run since the node has started. One without a container was never asked to.
+// One without a container was never asked to start. One that has exited may be a finished job, or
+// stopped on purpose.
 std::vector<std::string> WaitingServices(const Match& match) {
   std::vector<std::string> names;
   if (match.service == nullptr || !match.service->container) return names;
   for (const ServiceView& other : match.project->services) {
     const auto condition = other.depends_on.find(match.service->name);
     if (condition != other.depends_on.end() && condition->second == "service_healthy" &&
-        other.container && other.container->state != "running" &&
-        other.container->finished_at < match.service->container->started_at)
+        other.container && other.container->state == "created")
       names.push_back(other.name);
   }
   return names;

@@ -1,0 +1,44 @@
+// Nodes that run but do not serve, and the services beside them.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "controller/rollout/planning/health/node_health.h"
+#include "tests/unit/rollout/world_builder.h"
+
+namespace drover::rollout::testing {
+namespace {
+
+class ServingTest : public ::testing::Test {
+ protected:
+  ServiceView& FirstNode() { return Project(world_, "h1").services.front(); }
+
+  // In the project of the first node. Valid until the next call.
+  ServiceView& AddService(const std::string& name, const std::string& state) {
+    ServiceView& service = Project(world_, "h1").services.emplace_back();
+    service.name = name;
+    service.container = ContainerView{};
+    service.image = service.container->image = service.container->name = name;
+    service.container->state = state;
+    return service;
+  }
+
+  health::NodeHealth FirstHealth() {
+    return HealthOf(MatchMembers(spec_, world_).front(), spec_, world_);
+  }
+
+  ClusterSpec spec_ = HealthySpec();
+  World world_ = HealthyWorld();
+};
+
+TEST_F(ServingTest, OnlyAContainerThatHasNeverRunWaitsForTheHealthCheck) {
+  FirstNode().container->health = "unhealthy";
+  FirstNode().container->started_at = world_.at;
+  ServiceView& app = AddService("app", "exited");
+  app.depends_on[FirstNode().name] = "service_healthy";
+  EXPECT_FALSE(FirstHealth().HasFault());
+  app.container->state = "created";
+  EXPECT_EQ(FirstHealth().cause, health::Cause::kHealthCheck);
+}
+
+}  // namespace
+}  // namespace drover::rollout::testing
