@@ -191,6 +191,8 @@ Look ReadClusterStatus(const Parts& parts, const rollout::ClusterSpec& spec, Dep
   if (!status.ok()) answers = {};
   rollout::World world = ReportedWorld(parts, spec, answers);
   world.cluster_fault = rollout::FaultOf(status);
+  if (world.cluster_fault == rollout::AccessFault::kOverloaded)
+    world.cluster_error = rollout::CauseOf(status);
   if (NeedsInspection(spec, world, depth))
     InspectMembers(parts, spec, depth == Depth::kMembers ? kInspectTimeout : kInspectTimeoutOfLists,
                    &world);

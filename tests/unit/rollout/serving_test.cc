@@ -40,5 +40,14 @@ TEST_F(ServingTest, OnlyAContainerThatHasNeverRunWaitsForTheHealthCheck) {
   EXPECT_EQ(FirstHealth().cause, health::Cause::kHealthCheck);
 }
 
+TEST_F(ServingTest, ASingleNodeRejectsRequestsIfItsClusterDoes) {
+  world_.cluster = {};
+  world_.cluster_error = "Data too large";
+  world_.cluster_fault = AccessFault::kOverloaded;
+  EXPECT_NE(FirstHealth().cause, health::Cause::kRejectsRequests);
+  spec_.members.resize(1);
+  EXPECT_EQ(FirstHealth().Text(), "rejects requests: Data too large");
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing

@@ -36,6 +36,10 @@ std::string RejectionOf(const Match& match, const ClusterSpec& spec, const World
   const auto& rejections = world.cluster.rejections;
   const auto own = rejections.find(match.node == nullptr ? match.expected_name : match.node->name);
   if (own != rejections.end()) return own->second;
+  // The breaker's statistics may be refused, or just below the limit. Among several nodes, the
+  // error does not say which one is full.
+  if (world.cluster_fault == AccessFault::kOverloaded && spec.members.size() == 1)
+    return rejections.empty() ? world.cluster_error : rejections.begin()->second;
   return !rejections.empty() && rejections.size() >= spec.members.size()
              ? rejections.begin()->second
              : "";
