@@ -358,14 +358,17 @@ class Router {
   [[nodiscard]] std::optional<Route> RestartByRepair() const {
     if (goal_.kind != Kind::kRestart || !goal_.image.empty() || goal_.from_files)
       return std::nullopt;
-    const Nodes nodes = Where([this](const NodeSituation& node) {
+    Nodes nodes = Where([this](const NodeSituation& node) {
       return node.is_down || (node.is_stuck && (goal_.members.empty() ||
                                                 std::ranges::count(goal_.members, node.name) > 0));
     });
     if (nodes.empty()) return std::nullopt;
-    Route route =
-        StartFirst(nodes, /*may_replace=*/true, /*is_all=*/nodes.size() == s_.nodes.size());
-    route.needs_continue = open_ != nullptr || !Where(&NodeSituation::is_down).empty();
+    const Nodes down = Where(&NodeSituation::is_down);
+    const bool is_all = nodes.size() == s_.nodes.size();
+    // A repair stops its nodes together, and a stuck node still votes.
+    if (!is_all && !s_.lacks_manager) nodes = down.empty() ? Nodes{nodes.front()} : down;
+    Route route = StartFirst(nodes, /*may_replace=*/true, is_all);
+    route.needs_continue = open_ != nullptr || !down.empty();
     return route;
   }
 

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/route/route.h"
+#include "controller/rollout/route/situation.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout::testing {
@@ -47,6 +49,23 @@ TEST_F(ServingTest, ASingleNodeRejectsRequestsIfItsClusterDoes) {
   EXPECT_NE(FirstHealth().cause, health::Cause::kRejectsRequests);
   spec_.members.resize(1);
   EXPECT_EQ(FirstHealth().Text(), "rejects requests: Data too large");
+}
+
+TEST_F(ServingTest, StuckNodesRestartOneAtATimeWhileThereIsAQuorumToLose) {
+  Situation situation;
+  for (const MemberSpec& member : spec_.members)
+    situation.nodes.push_back({.member = member, .has_agent = true, .is_stuck = true});
+  PlanRequest goal;
+  goal.kind = Kind::kRestart;
+  const auto members = [&] { return FindRoute(situation, goal, "").members; };
+  EXPECT_EQ(members().size(), 3U);
+  situation.nodes[2].is_stuck = false;
+  EXPECT_THAT(members(), ::testing::ElementsAre(Place(spec_.members[0])));
+  situation.nodes[1].is_stuck = false;
+  situation.nodes[1].is_down = true;
+  EXPECT_THAT(members(), ::testing::ElementsAre(Place(spec_.members[1])));
+  situation.lacks_manager = true;
+  EXPECT_EQ(members().size(), 2U);
 }
 
 }  // namespace
