@@ -175,7 +175,11 @@ std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& r
       ContainsAny(cause, {node.facts().data_path}))
     return WrongOwner(node);
   if (const auto taken = PortObstacle(node)) return taken;
-  if (const auto quorum = AdviceForLostQuorum(node, run.log)) return quorum;
+  // The log also has earlier runs, and waits for other nodes that have ended long ago.
+  if (ContainsAny(cause, {"[single-node] when local node", "does not have quorum",
+                          "default discovery settings are unsuitable"})) {
+    if (const auto quorum = AdviceForLostQuorum(node, run.log)) return quorum;
+  }
   if (ContainsAny(cause, {"port is already allocated"})) {
     return Advice{
         "Another container had that port. If it still has, stop it, or change the port. To find "

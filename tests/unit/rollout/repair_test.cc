@@ -121,6 +121,20 @@ TEST_F(RepairTest, ARestoreUndoesTheSettingsOfTheStopAndReportsWhatIsMissing) {
   EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("of the 1000000000 documents"));
 }
 
+TEST_F(RepairTest, ACopyProtectsItsRepositoriesBeforeItRecoversAndReportsAWritableOne) {
+  restored_ = {.is_copy = true};
+  restored_->inventory.sections[kRepositorySection].objects["repository nightly"] = "";
+  healthy_.contents.repositories.emplace_back().name = "nightly";
+  Break({"h1", "h2", "h3"}, kOld);
+  Harness h = Begin();
+  h.Run([&h] { return h.rollout().members.front().step == MemberStep::kRecovered; });
+  EXPECT_TRUE(h.rollout().finishing.metadata_restored);
+  h.Run();
+  EXPECT_THAT(h.rollout().stack.problems,
+              ::testing::Contains(
+                  ::testing::Field(&StackProblem::text, HasSubstr("DELETE /_snapshot/nightly"))));
+}
+
 TEST_F(RepairTest, AFailedNodeGetsTheVersionOfItsOwnDataIfThatCanJoin) {
   const RepairTarget newer{{2, 19, 1}};
   facts_["h3"]->version = Node(world_, "os-3").version = kNew;
@@ -404,6 +418,12 @@ TEST_F(RepairTest, StartsOnlyTheDependenciesThatWereStoppedWithTheNode) {
   }
   EXPECT_EQ(DescribeDependencies(project.services.front(), project),
             "start collector, which it depends on");
+}
+
+TEST_F(RepairTest, AnEarlierWaitForAnElectionDoesNotExplainAnExit) {
+  facts_["h1"]->log = {"[t][WARN ][Helper] [os-1] an election requires a node with id [AbC]",
+                       "[1]: max virtual memory areas vm.max_map_count [65530] is too low"};
+  EXPECT_THAT(AdviceForExit(Nodes()[0], LastRun(Nodes()[0])).value().command, HasSubstr("sysctl"));
 }
 
 }  // namespace
