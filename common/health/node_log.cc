@@ -302,6 +302,19 @@ bool LogsShutdown(const std::vector<std::string>& log) {
   return AfterLast(lines, is_stopping) > AfterLast(lines, IsStartedLine);
 }
 
+bool AwaitsElection(const std::vector<std::string>& log) {
+  const LogLines lines = ParseLog(log);
+  const auto lacks_votes = [](const LogLine& line) {
+    return line.logger.ends_with("ClusterFormationFailureHelper") &&
+           ContainsAny(line.text, {"an election requires"});
+  };
+  const auto ends_wait = [](const LogLine& line) {
+    return (IsFromNode(line) && line.text.starts_with("starting")) ||
+           StartsWithAny(line.text, {"cluster-manager node changed", "master node changed"});
+  };
+  return AfterLast(lines, lacks_votes) > AfterLast(lines, ends_wait);
+}
+
 std::optional<std::vector<std::string>> LoadedPlugins(const std::vector<std::string>& log) {
   constexpr std::string_view kLoaded = "loaded plugin ";
   std::set<std::string> names;

@@ -26,6 +26,9 @@ bool HasFatalError(const std::vector<std::string>& log);
 // at the level INFO.
 bool LogsStart(const std::vector<std::string>& log);
 bool LogsShutdown(const std::vector<std::string>& log);
+// Whether the node has warned that it lacks votes, and has neither seen an election nor been
+// restarted since.
+bool AwaitsElection(const std::vector<std::string>& log);
 // Sorted. No value if the log does not list them.
 std::optional<std::vector<std::string>> LoadedPlugins(const std::vector<std::string>& log);
 // At most `count` lines in their order, without stack frames: the errors, and the last others in at

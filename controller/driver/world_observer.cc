@@ -23,6 +23,7 @@
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/repair/diagnosis.h"
+#include "controller/rollout/repair/serving_advice.h"
 
 namespace drover::driver {
 namespace {
@@ -401,6 +402,9 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
     } else if (const auto api = ObserveCluster(spec, options, &world);
                api != nullptr && options.request.adopt && !spec.snapshot.repository.empty()) {
       FindAdoptable(spec, *api, &world);
+    } else if (api == nullptr && world.cluster_fault == rollout::AccessFault::kOther &&
+               rollout::LogsShowNoManager(spec, world)) {
+      world.cluster_fault = rollout::AccessFault::kNoManager;
     }
     return world;
   }

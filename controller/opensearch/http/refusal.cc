@@ -79,8 +79,10 @@ std::string RemedyOfRefusal(const std::string& reason, const std::string& user) 
 rollout::AccessFault FaultOfRefusal(const std::string& reason) {
   const auto says = [&reason](const char* type) { return reason.find(type) != std::string::npos; };
   if (says("circuit_breaking_exception")) return rollout::AccessFault::kOverloaded;
-  return says("not_discovered_exception") ? rollout::AccessFault::kNoManager
-                                          : rollout::AccessFault::kOther;
+  // The second is from the Security plugin, since 3.1.
+  return says("not_discovered_exception") || says("Cluster manager not present")
+             ? rollout::AccessFault::kNoManager
+             : rollout::AccessFault::kOther;
 }
 
 }  // namespace drover::opensearch

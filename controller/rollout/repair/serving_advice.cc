@@ -60,6 +60,19 @@ std::optional<Advice> AdviceForLostQuorum(const DiagnosedNode& node,
       "opensearch-node unsafe-bootstrap, which can lose data."};
 }
 
+bool LogsShowNoManager(const ClusterSpec& spec, const World& world) {
+  constexpr Millis kFirstElection = std::chrono::minutes(2);
+  bool awaits = false;
+  for (const MemberSpec& member : spec.members) {
+    const ServiceView* service = world.Service(member.host, member.project, member.service);
+    if (service == nullptr || !service->container || service->container->state != "running")
+      continue;
+    if (world.at - service->container->started_at < kFirstElection) return false;
+    awaits = awaits || (service->node != nullptr && health::AwaitsElection(service->node->log));
+  }
+  return awaits;
+}
+
 std::optional<Advice> AdviceForRunningNode(const DiagnosedNode& node, const ClusterSpec& spec,
                                            const World& world) {
   if (node.health.cause == health::Cause::kRejectsRequests) {

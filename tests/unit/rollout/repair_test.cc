@@ -426,5 +426,20 @@ TEST_F(RepairTest, AnEarlierWaitForAnElectionDoesNotExplainAnExit) {
   EXPECT_THAT(AdviceForExit(Nodes()[0], LastRun(Nodes()[0])).value().command, HasSubstr("sysctl"));
 }
 
+TEST_F(RepairTest, OnlyALastingWaitOfThePresentRunShowsThatThereIsNoManager) {
+  const std::string wait =
+      "[t][WARN ][o.o.c.c.ClusterFormationFailureHelper] [os-1] an election requires a node";
+  const auto shows = [&](const std::string& next, int age) {
+    for (const char* host : {"h1", "h2", "h3"})
+      Service(host).container->started_at = world_.at - std::chrono::minutes(age);
+    facts_["h1"]->log = {wait, next};
+    return LogsShowNoManager(HealthySpec(), world_);
+  };
+  EXPECT_TRUE(shows("[t][INFO ][o.o.n.Node] [os-1] started", 5));
+  EXPECT_FALSE(shows(wait, 1));
+  EXPECT_FALSE(shows("[t][INFO ][o.o.n.Node] [os-1] starting ...", 5));
+  EXPECT_FALSE(shows("[t][INFO ][Applier] [os-1] cluster-manager node changed {previous []}", 5));
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing
