@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cstdlib>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -212,6 +214,31 @@ bool AskWhyExhausted(RestClient& client, ClusterObservation& cluster,
   return true;
 }
 
+// The explanation of an unassigned primary; no value if there is none, or it cannot be read.
+std::optional<json> ExplainAnyPrimary(RestClient& client) {
+  const StatusOr<json> state = AskJson(
+      client,
+      {.path = "/_cluster/state/routing_table?filter_path=routing_table.indices.*.shards.*.state,"
+               "routing_table.indices.*.shards.*.primary"});
+  if (!state.ok()) return std::nullopt;
+  const auto is_missing = [](const json& copy) {
+    return Truth(At(copy, {"primary"})) && Text(At(copy, {"state"})) == "UNASSIGNED";
+  };
+  for (const auto& index : At(*state, {"routing_table", "indices"}).items()) {
+    for (const auto& shard : At(index.value(), {"shards"}).items()) {
+      if (std::none_of(shard.value().begin(), shard.value().end(), is_missing)) continue;
+      const json body{{"index", index.key()},
+                      {"shard", std::strtol(shard.key().c_str(), nullptr, 10)},
+                      {"primary", true}};
+      const StatusOr<json> answer = AskJson(
+          client, {.method = "POST", .path = "/_cluster/allocation/explain", .body = body.dump()});
+      if (!answer.ok()) return std::nullopt;
+      return std::make_optional<json>(*answer);
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 void ReadExplanation(const json& answer, const ClusterObservation& cluster, ShardView& copy) {
@@ -280,9 +307,13 @@ StatusOr<rollout::AllocationExplanation> ExplainFirstUnassigned(RestClient& clie
   DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
   // "unable to find any unassigned shards to explain"
   if (answer.status == 400) return rollout::AllocationExplanation();
-  DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(request, answer));
-  return rollout::AllocationExplanation{ExplainShard(json), Text(At(json, {"index"})),
-                                        Truth(At(json, {"primary"}))};
+  DROVER_ASSIGN_OR_RETURN(json shard, SuccessJson(request, answer));
+  // OpenSearch may pick a replica although a primary is missing.
+  if (!Truth(At(shard, {"primary"}))) {
+    if (const std::optional<json> primary = ExplainAnyPrimary(client)) shard = *primary;
+  }
+  return rollout::AllocationExplanation{ExplainShard(shard), Text(At(shard, {"index"})),
+                                        Truth(At(shard, {"primary"}))};
 }
 
 }  // namespace drover::opensearch

@@ -24,7 +24,7 @@ void AddNoHome(RestClient& client, rollout::ClusterObservation& cluster);
 void ReadExplanation(const nlohmann::json& answer, const rollout::ClusterObservation& cluster,
                      rollout::ShardView& copy);
 
-// See ClusterApi::ExplainAllocation.
+// See ClusterApi::ExplainAllocation. It prefers a primary.
 StatusOr<rollout::AllocationExplanation> ExplainFirstUnassigned(RestClient& client);
 
 }  // namespace drover::opensearch

@@ -122,5 +122,22 @@ TEST(AwaitHealth, DoesNotWaitForWhatNoTimeMends) {
   EXPECT_EQ(health.status().code(), StatusCode::kUnauthenticated);
 }
 
+TEST(ExplainAllocation, PrefersAPrimary) {
+  HttpServer server([](const SeenRequest& seen) {
+    if (seen.target == "/") return Root("os-1");
+    if (seen.target.starts_with("/_cluster/state")) {
+      return Reply{200, R"({"routing_table":{"indices":{
+        "a":{"shards":{"0":[{"state":"STARTED","primary":true},{"state":"UNASSIGNED"}]}},
+        "b":{"shards":{"2":[{"state":"UNASSIGNED","primary":true}]}}}}})"};
+    }
+    // The request has the fields of an answer.
+    return Reply{200, seen.body.empty() ? R"({"index":"a","primary":false})" : seen.body};
+  });
+  const auto why = ApiOf(SpecOf({server.url()}))->ExplainAllocation();
+  ASSERT_TRUE(why.ok()) << why.status();
+  EXPECT_EQ(why->index, "b");
+  EXPECT_TRUE(why->primary);
+}
+
 }  // namespace
 }  // namespace drover::opensearch
