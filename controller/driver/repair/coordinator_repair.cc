@@ -14,6 +14,7 @@
 #include "controller/rollout/planning/snapshots/unfinished_restore.h"
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
+#include "controller/rollout/repair/dependencies.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/repair/serving_advice.h"
 #include "controller/rollout/route/situation.h"
@@ -109,6 +110,12 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
          "", true});
   }
   if (!diagnose_only || targets.empty() || LacksPort(*report)) return;
+  for (const rollout::DiagnosedNode& node : report->nodes) {
+    const std::string note = rollout::DescribeDependencies(
+        node.service, *world.Project(node.member.host, node.member.project));
+    if (node.down && !note.empty())
+      report->Advise({"A repair of " + node.name + " would " + note + "."});
+  }
   report->Advise(
       {"To try " + targets.front().version.ToString() + ", and start it after a confirmation:",
        "drover repair " + spec.name});

@@ -2,9 +2,11 @@
 #include <vector>
 
 #include "common/base/capabilities.h"
+#include "common/base/quoting.h"
 #include "controller/model/update_command.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/repair/dependencies.h"
 
 namespace drover::rollout {
 namespace {
@@ -75,6 +77,13 @@ Finding RunP23(const CheckInput& in) {
     return NotChecked(
         "the agent on " + match.host->name + " is too old to say what the image edit would change",
         "upgrade drover-agent on " + match.host->name);
+  }
+  for (const Match& match : in.matches) {
+    const auto lost = LostDependencies(*match.service, *match.project);
+    if (lost.empty() || in.request.companions_only) continue;
+    return Warn(match.Name() + " depends on " + lost.front()->name + ", which is stopped",
+                "if the node cannot start without it, first run on " + match.spec->host +
+                    ": docker start " + ShellWord(lost.front()->container->name));
   }
   return Pass(std::to_string(in.matches.size()) + " nodes: agents are connected, and " +
               (in.request.KeepsContainers()        ? "their containers are running"

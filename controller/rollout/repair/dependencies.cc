@@ -24,6 +24,12 @@ std::vector<const ServiceView*> DependenciesOf(const ServiceView& node,
   return found;
 }
 
+bool IsNoJob(const ContainerView& container) {
+  const bool was_signaled = container.exit_code > 128;
+  return was_signaled || container.restart_policy == "always" ||
+         container.restart_policy == "unless-stopped";
+}
+
 }  // namespace
 
 std::vector<const ServiceView*> StoppedDependencies(const ServiceView& node,
@@ -32,13 +38,23 @@ std::vector<const ServiceView*> StoppedDependencies(const ServiceView& node,
   std::erase_if(stopped, [&node](const ServiceView* service) {
     const std::optional<ContainerView>& container = service->container;
     if (!node.container || !container || container->state != "exited") return true;
-    const bool is_daemon =
-        container->restart_policy == "always" || container->restart_policy == "unless-stopped";
-    const bool was_signaled = container->exit_code > 128;
     return container->finished_at <
-           node.container->finished_at - (is_daemon || was_signaled ? kSameStop : Millis(0));
+           node.container->finished_at - (IsNoJob(*container) ? kSameStop : Millis(0));
   });
   return stopped;
+}
+
+std::vector<const ServiceView*> LostDependencies(const ServiceView& node,
+                                                 const ProjectView& project) {
+  constexpr Millis kLongestJob = std::chrono::minutes(2);
+  if (!node.container || node.container->state != "running") return {};
+  std::vector<const ServiceView*> lost = DependenciesOf(node, project);
+  std::erase_if(lost, [](const ServiceView* service) {
+    const std::optional<ContainerView>& container = service->container;
+    return !container || container->state != "exited" ||
+           (!IsNoJob(*container) && container->finished_at - container->started_at < kLongestJob);
+  });
+  return lost;
 }
 
 std::string DescribeDependencies(const ServiceView& node, const ProjectView& project) {

@@ -1,4 +1,4 @@
-// The services under `depends_on` of a node that is down, such as the collector of its log.
+// The services under `depends_on` of a node, such as the collector of its log.
 #ifndef DROVER_CONTROLLER_ROLLOUT_REPAIR_DEPENDENCIES_H_
 #define DROVER_CONTROLLER_ROLLOUT_REPAIR_DEPENDENCIES_H_
 
@@ -12,6 +12,10 @@ namespace drover::rollout {
 // or not needed. Other nodes are left out.
 std::vector<const ServiceView*> StoppedDependencies(const ServiceView& node,
                                                     const ProjectView& project);
+
+// Of a node that runs: those that have exited, and do not look like a finished job.
+std::vector<const ServiceView*> LostDependencies(const ServiceView& node,
+                                                 const ProjectView& project);
 
 // For the plan of a repair; empty if there is nothing to say.
 std::string DescribeDependencies(const ServiceView& node, const ProjectView& project);

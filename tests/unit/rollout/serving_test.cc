@@ -68,5 +68,13 @@ TEST_F(ServingTest, StuckNodesRestartOneAtATimeWhileThereIsAQuorumToLose) {
   EXPECT_EQ(members().size(), 2U);
 }
 
+TEST_F(ServingTest, AStoppedDependencyIsNamedBeforeTheNodeStops) {
+  ServiceView& collector = AddService("collector", "exited");
+  FirstNode().depends_on["collector"] = "service_started";
+  EXPECT_EQ(RunOne("P23", world_).verdict, Verdict::kPass);  // a finished job
+  collector.container->exit_code = 143;
+  ExpectWarns(RunOne("P23", world_), "depends on collector, which is stopped");
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing
