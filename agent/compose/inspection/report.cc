@@ -185,7 +185,7 @@ void AddComposeCommands(Compose* compose, const ProjectView& view, v1::Project* 
     const v1::Container& container = service.container();
     const bool is_current = container.state() == "running" && container.image() == service.image();
     const ReadWay* way = WayOf(view.ways, service.name());
-    if (way == nullptr || (is_current && !service.built())) continue;
+    if (way == nullptr || (is_current && !service.built() && !container.has_dashboards())) continue;
     for (const std::string& word : ComposeCommandOf(compose, way->place))
       service.add_compose(ValidUtf8(word));
   }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/route/route.h"
 #include "controller/rollout/route/situation.h"
 #include "tests/unit/rollout/world_builder.h"
@@ -74,6 +75,17 @@ TEST_F(ServingTest, AStoppedDependencyIsNamedBeforeTheNodeStops) {
   EXPECT_EQ(RunOne("P23", world_).verdict, Verdict::kPass);  // a finished job
   collector.container->exit_code = 143;
   ExpectWarns(RunOne("P23", world_), "depends on collector, which is stopped");
+}
+
+TEST_F(ServingTest, AFixOfDashboardsIsAppliedByRecreatingIt) {
+  world_.at += std::chrono::hours(1);
+  ServiceView& dashboards = AddService("opensearch-dashboards", "running");
+  dashboards.container->dashboards = health::DashboardsRun{200, true, "no nodes"};
+  EXPECT_EQ(FindDashboardsFaults(spec_, world_).at(0).command,
+            "docker restart opensearch-dashboards");
+  dashboards.compose = {"docker", "compose"};
+  EXPECT_EQ(FindDashboardsFaults(spec_, world_).at(0).command,
+            "docker compose up -d --no-deps --force-recreate opensearch-dashboards");
 }
 
 }  // namespace

@@ -40,8 +40,8 @@ std::optional<Version> OtherVersionInTag(const std::string& image, const Version
   return major && major->major != nodes.major ? major : std::nullopt;
 }
 
-std::string UpCommandOf(const ServiceView& service) {
-  return ShellCommand(service.compose) + " up -d --no-deps " + ShellWord(service.name);
+std::string UpCommandOf(const ServiceView& service, const std::string& options = "") {
+  return ShellCommand(service.compose) + " up -d --no-deps " + options + ShellWord(service.name);
 }
 
 void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashboards& dashboards,
@@ -66,7 +66,8 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashb
     mismatch.command += " --from-files";
   }
   if (const auto named = ParseVersionTag(view->image);
-      named && IsSameMinor(named->version, nodes) && !view->compose.empty()) {
+      named && IsSameMinor(named->version, nodes) && view->image != image &&
+      !view->compose.empty()) {
     mismatch.text.erase(std::min(mismatch.text.find(';'), mismatch.text.size()));
     mismatch.text += "; its Compose file already names " + ParseImage(view->image).tag;
     mismatch.command = UpCommandOf(*view);
@@ -130,9 +131,13 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
     const MemberSpec& place = one.place;
     DashboardsFault fault{Place(place), place.service + "@" + place.host + " " + health.what,
                           health.root_cause, "After a fix, run on " + place.host + ":",
-                          one.service->compose.empty()
-                              ? "docker restart " + ShellWord(container.name)
-                              : UpCommandOf(*one.service)};
+                          UpCommandOf(*one.service, "--force-recreate ")};
+    if (one.service->compose.empty()) {
+      fault.remedy =
+          "After a fix in its Compose file, recreate it with Compose. After another fix, run on " +
+          place.host + ":";
+      fault.command = "docker restart " + ShellWord(container.name);
+    }
     if (run.migrating || fault.cause.empty()) {
       fault.remedy = "To read its log:";
       fault.command = LogCommand(place.host, place.project, place.service);
