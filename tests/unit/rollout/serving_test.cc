@@ -88,5 +88,15 @@ TEST_F(ServingTest, AFixOfDashboardsIsAppliedByRecreatingIt) {
             "docker compose up -d --no-deps --force-recreate opensearch-dashboards");
 }
 
+TEST_F(ServingTest, AVendorsDashboardsGetsAVerdictUnlessItMayServeOtherNodes) {
+  ContainerView& container = *AddService("wazuh-dashboard", "exited").container;
+  container.dashboards = health::DashboardsRun();
+  EXPECT_TRUE(FindDashboardsFaults(spec_, world_).empty());
+  container.exit_code = 1;
+  EXPECT_EQ(FindDashboardsFaults(spec_, world_).size(), 1U);
+  AddService("wazuh-indexer", "running").container->run = health::NodeRun();
+  EXPECT_TRUE(FindDashboardsFaults(spec_, world_).empty());
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing

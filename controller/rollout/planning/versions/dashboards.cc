@@ -44,13 +44,18 @@ std::string UpCommandOf(const ServiceView& service, const std::string& options =
   return ShellCommand(service.compose) + " up -d --no-deps " + options + ShellWord(service.name);
 }
 
+// The tags of other images need not be versions of Dashboards.
+bool IsOfficialDashboards(const std::string& image) {
+  return ParseImage(image).repository.ends_with("opensearch-dashboards");
+}
+
 void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashboards& dashboards,
                  std::vector<DashboardsMismatch>* found) {
   const auto& [service, view, is_companion] = dashboards;
   const Version nodes = *LowestVersion(world.cluster);
   const std::string& image = view->container->image;
   const std::optional<Version> runs = OtherVersionInTag(image, nodes);
-  if (!runs || !IsDashboards(image)) return;
+  if (!runs || !(is_companion ? IsDashboards(image) : IsOfficialDashboards(image))) return;
   DashboardsMismatch& mismatch = found->emplace_back();
   mismatch.only_patch = runs->major == nodes.major && runs->minor == nodes.minor;
   mismatch.text = service.service + "@" + service.host + " runs Dashboards " +
@@ -75,8 +80,17 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashb
 }
 
 // In a project with the nodes of another cluster, Dashboards may belong to those.
-bool IsUnlistedDashboards(const ClusterSpec& spec, const Application& service,
+bool IsUnlistedDashboards(const ClusterSpec& spec, const World& world, const Application& service,
                           const std::vector<Application>& all) {
+  const ServiceView* view = ServiceWithContainer(world, service);
+  if (view == nullptr) return false;
+  const ContainerView& container = *view->container;
+  const bool is_official = IsOfficialDashboards(service.image);
+  // One that keeps running without a port is another program with a similar name.
+  if (!is_official &&
+      (!container.dashboards || (container.dashboards->status_code == 0 &&
+                                 container.state == "running" && container.restart_count == 0)))
+    return false;
   const auto in_project = [&service](const auto& other) {
     return other.host == service.host && other.project == service.project;
   };
@@ -84,10 +98,11 @@ bool IsUnlistedDashboards(const ClusterSpec& spec, const Application& service,
     return in_project(other) && other.service == service.service;
   };
   const auto is_node = [&](const Application& other) {
-    return in_project(other) && ParseImage(other.image).repository.ends_with("opensearch");
+    const ServiceView* seen = ServiceWithContainer(world, other);
+    return in_project(other) && (ParseImage(other.image).repository.ends_with("opensearch") ||
+                                 (!is_official && seen != nullptr && seen->container->run));
   };
-  return ParseImage(service.image).repository.ends_with("opensearch-dashboards") &&
-         std::ranges::none_of(spec.companions, is_same) && std::ranges::none_of(all, is_node);
+  return std::ranges::none_of(spec.companions, is_same) && std::ranges::none_of(all, is_node);
 }
 
 std::vector<RunningDashboards> DashboardsOf(const ClusterSpec& spec, const World& world) {
@@ -101,7 +116,7 @@ std::vector<RunningDashboards> DashboardsOf(const ClusterSpec& spec, const World
   for (const CompanionSpec& companion : spec.companions) add(companion, true);
   const std::vector<Application> others = ApplicationsOf(spec, world);
   for (const Application& other : others) {
-    if (IsUnlistedDashboards(spec, other, others)) add(other, false);
+    if (IsUnlistedDashboards(spec, world, other, others)) add(other, false);
   }
   return found;
 }
