@@ -98,5 +98,15 @@ TEST_F(ServingTest, AVendorsDashboardsGetsAVerdictUnlessItMayServeOtherNodes) {
   EXPECT_TRUE(FindDashboardsFaults(spec_, world_).empty());
 }
 
+TEST_F(ServingTest, DashboardsMayBeRedJustAfterANodeHasBooted) {
+  world_.at += std::chrono::hours(1);
+  AddService("opensearch-dashboards", "running").container->dashboards =
+      health::DashboardsRun{200, true};
+  FirstNode().container->started_at = world_.at - std::chrono::seconds(70);
+  EXPECT_TRUE(FindDashboardsFaults(spec_, world_).empty());
+  world_.at += std::chrono::minutes(2);
+  EXPECT_EQ(FindDashboardsFaults(spec_, world_).size(), 1U);
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing

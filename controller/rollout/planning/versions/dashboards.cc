@@ -15,6 +15,9 @@
 namespace drover::rollout {
 namespace {
 
+// A node boots, Dashboards notices that, and its agent asks it again.
+constexpr Millis kRedAfterNodeStart = std::chrono::minutes(3);
+
 struct RunningDashboards {
   MemberSpec place;
   const ServiceView* service = nullptr;  // it has a container
@@ -142,7 +145,9 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
     AddMismatch(spec, world, one, &mismatch);
     const bool is_explained = health.cause == health::Cause::kNotReady && !mismatch.empty() &&
                               !mismatch.front().only_patch;
-    if (!health.HasFault() || is_explained) continue;
+    const bool may_recover = run.red && health.cause == health::Cause::kNotReady &&
+                             world.at - last_start < kRedAfterNodeStart;
+    if (!health.HasFault() || is_explained || may_recover) continue;
     const MemberSpec& place = one.place;
     DashboardsFault fault{Place(place), place.service + "@" + place.host + " " + health.what,
                           health.root_cause, "After a fix, run on " + place.host + ":",
