@@ -5,9 +5,10 @@
 namespace drover::attention {
 namespace {
 
-// The rollout that has started it has an item for that.
-bool IsProblemOfRollout(const Cluster& cluster, const std::string& place) {
+// The rollout that has started it has an item for that, until it is dismissed.
+bool IsProblemOfRollout(const State& state, const Cluster& cluster, const std::string& place) {
   return !cluster.rollouts.empty() &&
+         !state.closed.contains("rollout " + cluster.rollouts.front().id() + " stack") &&
          std::ranges::any_of(cluster.rollouts.front().problems(),
                              [&place](const pb::StackProblem& one) {
                                return one.service().host() + "/" + one.service().project() + "/" +
@@ -27,7 +28,7 @@ void AddDashboardsItems(const State& state, Result* result) {
     };
     if (std::ranges::any_of(cluster.rollouts, was_open)) continue;
     for (const rollout::DashboardsFault& fault : cluster.dashboards_faults) {
-      if (IsProblemOfRollout(cluster, fault.place)) continue;
+      if (IsProblemOfRollout(state, cluster, fault.place)) continue;
       const ItemText text{
           "cluster " + name + " dashboards " + fault.place, name + ": " + fault.summary,
           fault.cause + (fault.cause.empty() ? "" : "\n") + fault.remedy, fault.command};

@@ -407,5 +407,15 @@ TEST_F(AttentionTest, AnEmptiedClusterIsCriticalAlthoughItIsGreen) {
   EXPECT_EQ(Kinds(), "");
 }
 
+TEST_F(AttentionTest, ADismissedProblemOfARolloutHidesNoFaultOfDashboards) {
+  SetRollout("SUCCEEDED",
+             "ended_at {seconds: 999} problems {service {host: 'h1' project: 'p' service: 'd'}}");
+  Check(std::chrono::seconds(1), "green", 3, "2.19.4");
+  logs_.dashboards_faults.emplace_back().place = "h1/p/d";
+  ASSERT_EQ(Kinds(), "rollout_problem");
+  DismissFirst();
+  EXPECT_EQ(Kinds(), "cluster_dashboards_unhealthy");
+}
+
 }  // namespace
 }  // namespace drover::attention
