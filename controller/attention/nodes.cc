@@ -7,6 +7,7 @@
 #include "controller/attention/rules.h"
 #include "controller/model/display_name.h"
 #include "controller/model/log_command.h"
+#include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::attention {
 namespace {
@@ -80,7 +81,7 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
       pb::ACTION_PURPOSE_READ_LOG};
   if (!node.health.root_cause().empty()) text.reason += "\n" + node.health.root_cause();
   if (Is(node, health::Cause::kRejectsRequests)) {
-    text.reason += "\nIts heap is full. Raise -Xms and -Xmx in OPENSEARCH_JAVA_OPTS first.";
+    text.reason += "\n" + rollout::FullHeapRemedy() + " first";
     text.command = "drover restart " + name;
     text.purpose = pb::ACTION_PURPOSE_UNSPECIFIED;
   }

@@ -7,6 +7,7 @@
 #include "controller/model/agent_endpoint.h"
 #include "controller/model/update_command.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::rollout {
 namespace {
@@ -65,8 +66,7 @@ std::string EndpointRemedy(const CheckInput& in, AccessFault fault, const std::s
 }
 
 std::string LargerHeapRemedy(const ClusterSpec& spec) {
-  return "its heap is full: raise -Xms and -Xmx in OPENSEARCH_JAVA_OPTS, then run drover restart " +
-         spec.name;
+  return FullHeapRemedy() + ", then run drover restart " + spec.name;
 }
 
 std::string RemedyOfSilence(const CheckInput& in) {

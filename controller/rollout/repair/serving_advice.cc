@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "common/base/words.h"
 #include "common/health/node_log.h"
+#include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::rollout {
 namespace {
@@ -76,10 +77,9 @@ bool LogsShowNoManager(const ClusterSpec& spec, const World& world) {
 std::optional<Advice> AdviceForRunningNode(const DiagnosedNode& node, const ClusterSpec& spec,
                                            const World& world) {
   if (node.health.cause == health::Cause::kRejectsRequests) {
-    std::string where = WhereIs(node, "OPENSEARCH_JAVA_OPTS");
-    if (where.empty()) where = WhereIs(node, "jvm.options");
-    return Advice{"The heap of " + node.name + " is full. Raise -Xms and -Xmx" +
-                      (where.empty() ? " in OPENSEARCH_JAVA_OPTS" : where) + ", then run:",
+    std::string where = node.LocationOf("OPENSEARCH_JAVA_OPTS");
+    if (where.empty()) where = node.LocationOf("jvm.options");
+    return Advice{node.name + " needs a restart, because " + FullHeapRemedy(where) + ", then run:",
                   "drover restart " + spec.name};
   }
   if (world.cluster_fault == AccessFault::kNoManager)

@@ -119,6 +119,11 @@ bool IsStuck(const ServiceView& service, const health::NodeHealth& health, const
          AwaitsEditedSettings(service, health, world);
 }
 
+std::string FullHeapRemedy(const std::string& location) {
+  return "its heap is full: raise -Xms and -Xmx in " +
+         (location.empty() ? "OPENSEARCH_JAVA_OPTS" : location);
+}
+
 health::NodeHealth HealthOf(const std::optional<ContainerView>& container, Time now) {
   return health::JudgeNode({.container = FactsOf(container, now)});
 }

@@ -28,6 +28,9 @@ bool AwaitsEditedSettings(const ServiceView& service, const health::NodeHealth& 
 // It runs but does not serve, and a restart may cure that.
 bool IsStuck(const ServiceView& service, const health::NodeHealth& health, const World& world);
 
+// "its heap is full: raise …". `location` is where the heap is set, if that is known.
+std::string FullHeapRemedy(const std::string& location = "");
+
 // The verdict that a container gives without the cluster.
 health::NodeHealth HealthOf(const std::optional<ContainerView>& container, Time now);
 // Whether that verdict has a fault for any container of the host.
