@@ -28,7 +28,17 @@ bool HasEditedFile(const ContainerDetail& container) {
 
 }  // namespace
 
-health::DashboardsRun DashboardsRuns::Ask(const ContainerDetail& container) const {
+bool DashboardsRuns::IsRootless() {
+  std::unique_lock lock(mutex_);
+  if (rootless_.has_value()) return *rootless_;
+  lock.unlock();
+  const StatusOr<EngineInfo> info = engine_->Info();
+  lock.lock();
+  if (info.ok()) rootless_ = info->rootless;
+  return rootless_.value_or(false);
+}
+
+health::DashboardsRun DashboardsRuns::Ask(const ContainerDetail& container) {
   const std::optional<int> exit_code = ReadLastExit(engine_, container).code;
   const bool runs = container.state == "running";
   // It was stopped on purpose, so its log explains nothing.
@@ -38,7 +48,7 @@ health::DashboardsRun DashboardsRuns::Ask(const ContainerDetail& container) cons
   if (runs) {
     const StatusOr<std::set<uint32_t>> ports = ListeningPorts(proc_, container);
     const std::string address = AddressOf(container);
-    if (!ports.ok() || address.empty() || engine_->Info().value_or(EngineInfo()).rootless) {
+    if (!ports.ok() || address.empty() || IsRootless()) {
       answer = Unavailable("the agent cannot reach it");
     } else if (!ports->empty()) {
       const uint32_t port =

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include "agent/docker/engine.h"
@@ -31,13 +32,15 @@ class DashboardsRuns {
     Time due{};
   };
 
-  [[nodiscard]] health::DashboardsRun Ask(const ContainerDetail& container) const;
+  bool IsRootless();
+  health::DashboardsRun Ask(const ContainerDetail& container);
   health::DashboardsRun Refresh(const ContainerDetail& container);
 
   Engine* const engine_;
   Clock* const clock_;
   const std::string proc_;
   std::mutex mutex_;
+  std::optional<bool> rootless_;
   std::map<std::string, Entry> entries_;  // by container ID
 };
 
