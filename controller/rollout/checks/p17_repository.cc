@@ -14,9 +14,8 @@ std::string OtherBackups(const CheckInput& in) {
   if (in.request.adopt) return "";
   const std::string own = "--own-backup NAME --reason TEXT relies on an external backup";
   if (in.request.strategy == Strategy::kFull) {
-    return ". Alternatively, set snapshot.use: optional in the cluster file to rely on the offline "
-           "volume "
-           "backups; " +
+    return ". Alternatively, set snapshot.use: optional in the cluster file to rely on the "
+           "volume backups; " +
            own;
   }
   return ". To upgrade without a snapshot, --strategy full backs up every volume while all nodes "
