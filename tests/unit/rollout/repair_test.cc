@@ -422,6 +422,7 @@ TEST_F(RepairTest, StartsOnlyTheDependenciesThatWereStoppedWithTheNode) {
 
 TEST_F(RepairTest, AnEarlierWaitForAnElectionDoesNotExplainAnExit) {
   facts_["h1"]->log = {"[t][WARN ][Helper] [os-1] an election requires a node with id [AbC]",
+                       "ERROR: [1] bootstrap checks failed",
                        "[1]: max virtual memory areas vm.max_map_count [65530] is too low"};
   EXPECT_THAT(AdviceForExit(Nodes()[0], LastRun(Nodes()[0])).value().command, HasSubstr("sysctl"));
 }
