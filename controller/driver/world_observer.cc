@@ -304,6 +304,8 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   if (options.inventory) {
     // A refresh would wait for unassigned primaries.
     world->contents = api.ReadContents(options.count && world->cluster.health.status != "red");
+  } else if (options.preflight && spec.snapshot.is_optional) {
+    world->contents.repositories = rollout::WritableRepositories(api.ListRepositories());
   }
   if (options.operations) api.AddOperations(&world->cluster);
   if (!options.way_back.snapshot.empty()) ObserveWayBack(options.way_back, api, world);

@@ -41,25 +41,6 @@ std::string Some(const std::vector<std::string>& all) {
          std::to_string(all.size() - kNamed) + " more";
 }
 
-bool IsWritable(const rollout::RepositoryView& repository) {
-  const auto readonly = repository.settings.find("readonly");
-  return (repository.type == "fs" || repository.type == "s3") &&
-         (readonly == repository.settings.end() || readonly->second != "true");
-}
-
-// Without those that Drover made for single upgrades below another one.
-std::vector<std::string> Repositories(const SeenCluster& cluster) {
-  const auto& all = *cluster.repositories;
-  std::vector<std::string> names;
-  for (const auto& repository : all) {
-    const bool own = std::any_of(all.begin(), all.end(), [&repository](const auto& parent) {
-      return rollout::IsOwnRepository(repository, parent.name);
-    });
-    if (!own && IsWritable(repository)) names.push_back(repository.name);
-  }
-  return names;
-}
-
 // A proposal that is being made of one group.
 class Draft {
  public:
@@ -279,14 +260,15 @@ class Draft {
           name);
       return;
     }
-    std::vector<std::string> names = Repositories(*group_.cluster);
+    std::vector<std::string> names;
+    for (const auto& one : rollout::WritableRepositories(group_.cluster->repositories))
+      names.push_back(one.name);
     if (names.empty()) {
       return Note(
           "snapshot.repository: the cluster has no writable repository yet; apply this file, then "
           "run: drover snapshot setup " +
           name);
     }
-    std::ranges::sort(names);
     proposal_.spec.snapshot.repository = names.front();
     proposal_.spec.snapshot.auto_folder = true;
     proposal_.spec.snapshot.is_optional = true;

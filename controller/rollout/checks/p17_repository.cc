@@ -1,5 +1,6 @@
 #include <string>
 
+#include "controller/model/update_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/planning/shard_copies.h"
@@ -21,6 +22,20 @@ std::string OtherBackups(const CheckInput& in) {
   return ". To upgrade without a snapshot, --strategy full backs up every volume while all nodes "
          "are stopped; " +
          own;
+}
+
+// Discovery has picked one of them by its name.
+std::string OtherRepositories(const CheckInput& in) {
+  if (!in.spec.snapshot.is_optional || JudgeRepository(in).Usable()) return "";
+  std::vector<std::string> names;
+  for (const RepositoryView& one : in.world.contents.repositories) {
+    if (one.name != in.spec.snapshot.repository) names.push_back(one.name);
+  }
+  if (names.empty()) return "";
+  return ". The cluster also has " + Join(names) +
+         "; to use another repository, set snapshot.repository in " +
+         (IsOnLocalHost(in.spec) ? "a cluster file, and add --cluster-file FILE"
+                                 : "the cluster file");
 }
 
 Finding JudgeOwnBackup(const CheckInput& in) {
@@ -77,7 +92,7 @@ Finding RunP17(const CheckInput& in) {
   if (in.request.own_backup) return JudgeOwnBackup(in);
   if (const std::string why = WhyRepositoryIsSkipped(in); !why.empty()) {
     return Warn("repository " + in.spec.snapshot.repository + " is not used: " + why,
-                "the volume backup is enough to roll back");
+                "the volume backup is enough to roll back" + OtherRepositories(in));
   }
   RepositoryState state = JudgeRepository(in);
   const bool taken = ChooseBackup(in) == Backup::kSnapshot;
@@ -114,7 +129,7 @@ Finding RunP17(const CheckInput& in) {
             "\n"
             "If you have a backup elsewhere, add --own-backup NAME --reason TEXT");
   }
-  state.finding.remedy += OtherBackups(in);
+  state.finding.remedy += OtherRepositories(in) + OtherBackups(in);
   return state.finding;
 }
 

@@ -71,6 +71,22 @@ bool IsOwnRepository(const RepositoryView& repository, const std::string& parent
   return folder == snapshot || folder.ends_with("/" + snapshot);
 }
 
+std::vector<RepositoryView> WritableRepositories(const StatusOr<std::vector<RepositoryView>>& all) {
+  if (!all.ok()) return {};
+  std::vector<RepositoryView> found;
+  for (const RepositoryView& one : *all) {
+    const auto is_parent = [&one](const RepositoryView& other) {
+      return IsOwnRepository(one, other.name);
+    };
+    const auto readonly = one.settings.find("readonly");
+    if ((one.type == "fs" || one.type == "s3") && std::ranges::none_of(*all, is_parent) &&
+        (readonly == one.settings.end() || readonly->second != "true"))
+      found.emplace_back().name = one.name;
+  }
+  std::ranges::sort(found, {}, &RepositoryView::name);
+  return found;
+}
+
 std::vector<std::string> NotVerifiedBy(const std::vector<NodeView>& nodes,
                                        const RepositoryView& repository) {
   const auto& ids = repository.verified_node_ids;

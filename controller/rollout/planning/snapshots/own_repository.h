@@ -39,6 +39,10 @@ bool CanShareRepository(const PlanRequest& request, const ClusterObservation& cl
 // the parent's own settings may have changed since.
 bool IsOwnRepository(const RepositoryView& repository, const std::string& parent);
 
+// Those that a cluster file can name, sorted, and with nothing but their names. Empty after an
+// error.
+std::vector<RepositoryView> WritableRepositories(const StatusOr<std::vector<RepositoryView>>& all);
+
 // Names of nodes that hold data or may be elected and did not verify the repository, sorted.
 std::vector<std::string> NotVerifiedBy(const std::vector<NodeView>& nodes,
                                        const RepositoryView& repository);

@@ -233,6 +233,9 @@ TEST(P17Test, AnOptionalRepositoryBlocksNoVolumeBackup) {
   ExpectPasses(RunOne("P17", world, spec, full), "verified by");
   world.repository.settings["location"] = "/usr/share/opensearch/data/backups";
   ExpectWarns(RunOne("P17", world, spec, full), "is not used: os-1");
+  for (const std::string& name : {spec.snapshot.repository, std::string("daily")})
+    world.contents.repositories.emplace_back().name = name;
+  EXPECT_THAT(RunOne("P17", world, spec, full).remedy, HasSubstr("also has daily; to use"));
   ExpectBlocks(RunOne("P17", world, spec), "own data volume");
   ExpectBlocks(RunOne("P17", world, HealthySpec(), full), "own data volume");
 }
