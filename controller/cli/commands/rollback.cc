@@ -98,6 +98,10 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   if (args.tier > 3) {
     return session.Fail("--tier " + std::to_string(args.tier) + ": expected 1, 2 or 3");
   }
+  if (args.plan_only && !args.admin.certificate.empty())
+    return session.Fail(
+        "a dry run stores no certificate. Omit --dry-run: the rollback shows its plan before it "
+        "asks");
   PlanArgs start;
   start.yes = args.yes || args.plan_only;
   start.detach = args.detach;

@@ -30,11 +30,13 @@ Finding OfTheWayBack(const CheckInput& in) {
                       "plugins.security.authcz.admin_dn of every node");
   }
   const bool is_asked_later = certificate.empty() && IsOnLocalHost(in.spec);
-  return Warn("a rollback from the snapshot needs the admin certificate, " +
-                  (certificate.empty() ? "which Drover does not have"
-                                       : "and " + certificate + " is not one"),
-              is_asked_later ? "keep its files ready: the rollback asks for them"
-                             : HowToStoreCertificate(in.spec));
+  Finding finding = Warn("a rollback from the snapshot needs the admin certificate, " +
+                             (certificate.empty() ? "which Drover does not have"
+                                                  : "and " + certificate + " is not one"),
+                         is_asked_later ? "keep its files ready: the rollback asks for them"
+                                        : HowToStoreCertificate(in.spec));
+  finding.needs_admin_certificate = true;
+  return finding;
 }
 
 Finding RunP30(const CheckInput& in) {

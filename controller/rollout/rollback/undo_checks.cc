@@ -30,6 +30,7 @@ CheckResult Result(const std::string& id, const std::string& title, const Findin
   result.verdict = finding.verdict;
   result.evidence = finding.evidence;
   result.remedy = finding.remedy;
+  result.needs_admin_certificate = finding.needs_admin_certificate;
   return result;
 }
 

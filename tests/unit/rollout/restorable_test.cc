@@ -220,6 +220,12 @@ TEST_F(SnapshotRollbackTest, AFaultOfDroversOwnIsNotAClusterThatIsDown) {
   }
 }
 
+TEST_F(SnapshotRollbackTest, TellsClientsThatItNeedsTheAdminCertificate) {
+  Plan plan = UndoOf(upgrade_, 3).value();
+  plan.spec.auth.username = "admin";
+  EXPECT_TRUE(FindCheck(RunUndoChecks(plan, Told(upgrade_.Now())), "B5")->needs_admin_certificate);
+}
+
 TEST_F(SnapshotRollbackTest, NoNodeStopsIfTheKeyBecomesUnreadableAfterTheChecks) {
   Harness h = Back(upgrade_, UndoOf(upgrade_, 3).value());
   h.override = [&h](const Outstanding& o) -> std::optional<EventBody> {
