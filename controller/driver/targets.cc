@@ -149,10 +149,12 @@ class TargetLookup {
 
   // A publisher may change its suffix, as from "-debian-11" to "-debian-12".
   void NoteOtherForm(const fleet::ImageTags& tags, const rollout::ImageReference& pattern) {
+    const auto in_same_form = rollout::VersionsInTags(tags.tags, pattern.tag);
     std::optional<rollout::VersionTag> newest;
     for (const std::string& text : tags.tags) {
       const auto tag = rollout::ParseVersionTag(pattern.repository + ":" + text);
       if (tag && !tag->IsPrerelease() && IsInRange(tag->version, request_.to_version) &&
+          std::ranges::count(in_same_form, tag->version) == 0 &&
           tag->version > (newest ? newest->version : running_.Tag()))
         newest = tag;
     }

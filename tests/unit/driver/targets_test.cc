@@ -372,6 +372,7 @@ TEST_F(TargetsTest, ARangeWaitsForAYoungReleaseAndHoldsBackOneOfUnknownAge) {
   EXPECT_EQ(To("2.19.10"), "2.19.10");
   hosts_.ages["r/opensearch:2.19.4"] = days(2);
   EXPECT_EQ(To("2.19"), "nothing");
+  EXPECT_EQ(result_.lookup.held_back, "") << "waiting is no failure";
 }
 
 }  // namespace
