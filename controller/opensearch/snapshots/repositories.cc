@@ -150,8 +150,7 @@ StatusOr<std::vector<std::string>> AdaptRestoredRepositories(ClusterApi& api, bo
               ? name +
                     " is read-only here; once the original cluster is gone, register it again "
                     "without \"readonly\""
-              : name + " may be written by this copy and by the original: unregister it here. " +
-                    Message(registered));
+              : name + " was not made read-only: " + Message(registered));
     }
     const Status read = is_copy ? OkStatus() : FindSnapshotIn(api, one.name, "");
     if (IsRepositoryDisabled(read)) {

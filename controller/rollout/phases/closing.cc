@@ -5,6 +5,7 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/snapshotting.h"
+#include "controller/rollout/repair/restored_backup.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -107,6 +108,11 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
 }
 
 std::vector<StackProblem> ProblemsLeft(const Rollout& rollout) {
+  if (IsRestoredCopy(*rollout.plan) && HasRepositoriesFromBackup(*rollout.plan) &&
+      !rollout.finishing.metadata_restored)
+    return {
+        {"this copy can write to the snapshot repositories of the original cluster: "
+         "unregister them here, or keep the nodes stopped"}};
   if (!IsRevertible(rollout) || HasRestoredEveryVolume(rollout)) return rollout.stack.problems;
   return {
       {"the rollback has replaced data and is not finished, so indexes may be missing. To "

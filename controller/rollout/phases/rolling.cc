@@ -13,6 +13,7 @@
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/volumes.h"
+#include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/shard_copies.h"
@@ -222,7 +223,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     }
   } else if (AllAt(e, batch, MemberStep::kThaw)) {
     for (int i : batch) e.StartCell(i, Cell::kRecover);
-    if (AdvanceFreshCluster(e)) return;
+    if (AdvanceFreshCluster(e) || (IsRestoredCopy(e.plan()) && RestoresMetadata(e))) return;
     RecordCleanupOfBackup(e);
     if (e.r().cleanup.Find(kAllocation) == nullptr) {  // nothing was frozen
       EnterAll(e, batch, MemberStep::kRecovered);
@@ -339,7 +340,8 @@ void OnRollingCallEnded(Engine& e, const Action& action, const std::string& erro
   if (std::holds_alternative<StopPolicies>(action)) return OnPoliciesStopped(e, error);
   if (std::holds_alternative<AddVotingExclusion>(action)) return OnVoteMoved(e, error);
   if (std::holds_alternative<ClearVotingExclusions>(action) ||
-      std::holds_alternative<StartPolicies>(action)) {
+      std::holds_alternative<StartPolicies>(action) ||
+      std::holds_alternative<RestoreMetadata>(action)) {
     if (!error.empty()) return OnRefused(e, batch, error);
     e.r().attempts = 0;
     return;

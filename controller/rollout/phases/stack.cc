@@ -7,7 +7,7 @@
 #include "controller/model/log_command.h"
 #include "controller/rollout/checks/write_blocks.h"
 #include "controller/rollout/node/failing.h"
-#include "controller/rollout/repair/dependencies.h"
+#include "controller/rollout/planning/health/dependencies.h"
 
 namespace drover::rollout {
 namespace {

@@ -7,9 +7,9 @@
 #include "common/base/words.h"
 #include "common/health/node_log.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/health/dependencies.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/wanted_image.h"
-#include "controller/rollout/repair/dependencies.h"
 #include "controller/rollout/repair/serving_advice.h"
 #include "controller/rollout/trial/trial_verdict.h"
 

@@ -47,6 +47,18 @@ void CompareWithBackup(Engine& e, const World& world,
   } else if (!backup->inventory.documents.empty()) {
     same.emplace_back("documents");
   }
+  for (const RepositoryView& one : world.contents.repositories) {
+    const auto read_only = one.settings.find("readonly");
+    if (backup->is_copy && (read_only == one.settings.end() || read_only->second != "true"))
+      e.r().stack.problems.push_back(
+          {"this copy and the original can both write to repository " + one.name +
+           ". Unregister it here, which deletes no snapshot: DELETE /_snapshot/" +
+           UrlWord(one.name)});
+  }
+  if (backup->is_copy && !world.contents.repositories_error.empty())
+    e.r().stack.problems.push_back(
+        {"not checked whether the snapshot repositories are read-only: " +
+         world.contents.repositories_error});
   for (const std::string& policy :
        backup->is_copy ? backup->policies : std::vector<std::string>()) {
     e.r().outcome.push_back(
@@ -55,6 +67,10 @@ void CompareWithBackup(Engine& e, const World& world,
         UrlWord(policy) + "/_start");
   }
   if (!same.empty()) e.r().outcome.push_back("as in the backup: " + Join(same, same.size()));
+}
+
+bool IsRestoredCopy(const Plan& plan) {
+  return plan.request.restored && plan.request.restored->is_copy;
 }
 
 bool HasRepositoriesFromBackup(const Plan& plan) {

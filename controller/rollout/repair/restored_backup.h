@@ -20,6 +20,9 @@ void CompareWithBackup(Engine& e, const World& world,
 // RestoreMetadata then adapts them.
 bool HasRepositoriesFromBackup(const Plan& plan);
 
+// Whether it starts restored nodes whose original may still run.
+bool IsRestoredCopy(const Plan& plan);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_RESTORED_BACKUP_H_

@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/rollout/planning/health/dependencies.h"
 #include "controller/rollout/repair/advice.h"
-#include "controller/rollout/repair/dependencies.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/repair/serving_advice.h"
 #include "controller/rollout/rollback/undo_plan.h"
