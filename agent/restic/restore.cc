@@ -63,7 +63,7 @@ class Restorer {
                   {"backup", about.at("backup")},
                   {"was_installed", !earlier.empty()}};
     DescribeWrites(shown);
-    DescribeProject(shown);
+    DescribeProject(about, shown);
     DescribeOtherServices(about, shown);
     return shown;
   }
@@ -169,17 +169,16 @@ class Restorer {
     }
   }
 
-  void DescribeProject(json& shown) {
+  void DescribeProject(const json& about, json& shown) {
     const ProjectPlace& place = plan_.place;
     shown["exported"] = place.exported;
     const auto original =
         ContainerOfService(engine_, snapshot_.project, plan_.nodes.front().service);
     shown["replaces_original"] =
         place.name == snapshot_.project && original.ok() &&
-        HasNodeData(DataOf(plan_.nodes.front()).value_or("/nonexistent")) &&
-        IsThisHost(snapshot_.host) && IsFile(task_.request.at("used_marker"));
+        HasNodeData(DataOf(plan_.nodes.front()).value_or("/nonexistent")) && WasUploadedHere();
     shown["uses_remote_store"] = std::ranges::any_of(
-        plan_.nodes, [this](const auto& node) { return UsesRemoteStore(node); });
+        plan_.nodes, [&](const auto& node) { return UsesRemoteStore(node, about.at("mounts")); });
     shown["shares_ports"] = place.name != snapshot_.project && original.ok() &&
                             original->state == "running" && !original->ports.empty();
     for (const std::string& file : DefaultFiles(place.working_dir)) {
@@ -187,17 +186,25 @@ class Restorer {
     }
   }
 
-  bool UsesRemoteStore(const RestoredNode& node) {
+  // With RESTIC_HOST, or after a change of the host's name, only the record of the upload shows it.
+  [[nodiscard]] bool WasUploadedHere() const {
+    const std::string marker = task_.request.at("used_marker");
+    const std::string last_upload = ReadFile(marker + "-" + snapshot_.project).value_or("");
+    return last_upload.find(" " + snapshot_.id) != std::string::npos ||
+           (IsThisHost(snapshot_.host) && IsFile(marker));
+  }
+
+  bool UsesRemoteStore(const RestoredNode& node, const json& mounts) {
     static constexpr char kAttribute[] = "node.attr.remote_store";
     const ResolvedService& config = plan_.config.services[node.service];
     const auto is_attribute = [](const auto& setting) {
       return setting.first.starts_with(kAttribute);
     };
-    for (const auto& file : fs::recursive_directory_iterator(task_.scratch + "/files")) {
-      if (file.path().filename().string().starts_with("opensearch") &&
-          file.path().extension() == ".yml" &&
-          std::ranges::any_of(SettingsOfYamlFile(file.path()), is_attribute))
-        return true;
+    const json sources = mounts.value(node.service, json::object());
+    for (const auto& [destination, source] : sources.items()) {
+      const std::string file = task_.scratch + "/files" + source.get<std::string>() +
+                               (destination.ends_with("/opensearch.yml") ? "" : "/opensearch.yml");
+      if (IsFile(file) && std::ranges::any_of(SettingsOfYamlFile(file), is_attribute)) return true;
     }
     return std::ranges::any_of(config.environment, is_attribute);
   }
@@ -313,6 +320,8 @@ class Restorer {
   }
 
   Status Replace(std::map<std::string, Download>& downloads) {
+    if (task_.request.contains("unfinished_marker"))
+      DROVER_RETURN_IF_ERROR(WriteFileAtomically(task_.request.at("unfinished_marker"), "", 0600));
     for (const RestoredNode& node : plan_.nodes) {
       DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, ContainerOf(node));
       DROVER_RETURN_IF_ERROR(

@@ -94,6 +94,10 @@ class LongRepositoryTest(ResticCase):
 
         self.lose_host()
         self.variables["RESTIC_HOST"] = "another"
+        with self.start_drover(*RESTORE, *self.options, stderr=subprocess.PIPE) as command:
+            self.assertTrue(any("Trying whether" in said for said in command.stderr))
+            command.send_signal(signal.SIGINT)
+        self.ends(1, ["repair", ".", "--yes"], "is not finished")
         self.ends(0, [*RESTORE, *self.options], "volume single-host_cache of dashboards", "repository nightly is read-only")
         self.assertEqual(self.call("GET", "/_snapshot/nightly")["nightly"]["settings"]["readonly"], "true")
         self.assert_cluster(OLD)

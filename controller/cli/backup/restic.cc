@@ -183,6 +183,20 @@ Status CheckNoRestoreRuns(const LocalState& state, const std::string& project) {
                        "; wait for it to finish");
 }
 
+std::string UnfinishedRestoreMarker(const LocalState& state, const std::string& project) {
+  return state.directory + "/restore-" + project + ".unfinished";
+}
+
+Status CheckRestoreIsFinished(const LocalState& state, const std::string& project, bool is_down) {
+  const std::string marker = UnfinishedRestoreMarker(state, project);
+  if (!is_down) ::unlink(marker.c_str());
+  if (!IsFile(marker)) return OkStatus();
+  return FailedPrecondition("the restore of project " + project +
+                            " is not finished, and a node is down. Run the same restore command "
+                            "again. To give the restore up instead, delete the file " +
+                            marker);
+}
+
 StatusOr<json> CallRestic(Session& session, const ResticArgs& args, const std::string& scratch,
                           json request) {
   const Environment& env = session.env();

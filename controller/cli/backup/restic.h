@@ -25,6 +25,12 @@ StatusOr<FileLock> LockBackups(const LocalState& state, const std::string& proje
 StatusOr<FileLock> LockForRestore(const LocalState& state, const std::string& project);
 Status CheckNoRestoreRuns(const LocalState& state, const std::string& project);
 
+// A file that exists from the moment a restore stops the nodes until its repair starts.
+std::string UnfinishedRestoreMarker(const LocalState& state, const std::string& project);
+// Fails while that file exists and a node is down: a plain repair would start partly restored data,
+// or a copy that writes to the original's repositories. Removes the file once all nodes run.
+Status CheckRestoreIsFinished(const LocalState& state, const std::string& project, bool is_down);
+
 // Runs the `step` of the request in the directory named `scratch`, and shows its progress.
 StatusOr<nlohmann::json> CallRestic(Session& session, const ResticArgs& args,
                                     const std::string& scratch, nlohmann::json request);

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
+#include "common/base/files.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "common/crypto/crypto.h"
@@ -68,6 +69,9 @@ class BackupRestore {
       DROVER_ASSIGN_OR_RETURN(lock_, LockBackups(mode.state, plan_.at("project")));
       DROVER_ASSIGN_OR_RETURN(restoring, LockForRestore(mode.state, plan_.at("project")));
       DROVER_ASSIGN_OR_RETURN(const bool is_starting, IsAlreadyStarting(session));
+      if (is_starting && original_is_gone_)
+        session.Say("The restore has already started, so --original-is-gone has no effect.",
+                    Tone::kWarn);
       if (is_starting) return std::nullopt;
     }
     original_is_gone_ = original_is_gone_ || plan_.value("replaces_original", false);
@@ -77,10 +81,17 @@ class BackupRestore {
       session.Say("Nothing was changed.");
       return plan_only_ ? Exit::kOk : Exit::kError;
     }
-    request.update({{"snapshot", plan_.at("snapshot")}, {"confirmed", plan_}});
+    request.update(
+        {{"snapshot", plan_.at("snapshot")},
+         {"confirmed", plan_},
+         {"unfinished_marker", UnfinishedRestoreMarker(mode.state, plan_.at("project"))}});
     const StatusOr<json> images = CallRestic(session, args_.restic, scratch, request);
     if (images.status().code() == StatusCode::kAborted)
-      return Aborted(Message(images.status()) + "; to finish the restore, run the command again");
+      return Aborted(Message(images.status()) + "; to finish the restore, run the command again. " +
+                     (IsFile(request.at("unfinished_marker"))
+                          ? "Leave the nodes stopped until then"
+                          : "No data was replaced, but a partial download may be left in "
+                            ".drover-kept/.download in each data directory"));
     DROVER_RETURN_IF_ERROR(images.status());
     for (const auto& [service, image] : images->items())
       (*backup_.mutable_contents()->mutable_images())[service] = image.get<std::string>();
@@ -89,7 +100,11 @@ class BackupRestore {
 
   Exit StartNodes(Session& session) {
     args_.yes = true;
-    const Exit exit = StartRestoredNodes(session, args_, backup_.contents());
+    const Exit exit = StartRestoredNodes(session, args_, backup_.contents(), [&] {
+      std::error_code ignored;
+      std::filesystem::remove(UnfinishedRestoreMarker(session.local()->state, plan_.at("project")),
+                              ignored);
+    });
     const std::vector<std::string> up = TextsAt(plan_, "up");
     if (up.empty() || (exit != Exit::kOk && exit != Exit::kProblems)) return exit;
     const std::vector<std::string> outdated = TextsAt(plan_, "outdated");

@@ -320,7 +320,8 @@ Exit MoveAndStart(Session& session, const PlanArgs& args, const local::DataMove&
   return RunMoveAndThen(session, repair, move, [] { return Exit::kOk; });
 }
 
-Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::BackupContents& backup) {
+Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::BackupContents& backup,
+                        const std::function<void()>& on_start) {
   if (const auto open = local::OpenRepair(session)) return ContinueRepair(session, args, *open);
   session.Say("Trying whether the nodes start, on a copy of the metadata…", Tone::kDim);
   v1::PlanRepairRequest request;
@@ -328,8 +329,10 @@ Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::Backup
   v1::PlanRepairResponse response;
   const grpc::Status status = AskForRepair(session, args, false, response, request);
   if (status.ok()) session.Explain(RenderRepair(response, ExplanationView(session)));
-  if (response.has_plan() && !IsBlocked(response.plan()))
+  if (response.has_plan() && !IsBlocked(response.plan())) {
+    on_start();
     return StartRepair(session, {args}, response.plan());
+  }
   if (!status.ok()) session.Fail(status);
   session.Say(
       "The data is restored, but Drover has not started the nodes. After a fix, run the same "

@@ -16,7 +16,8 @@ Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<E
 Exit RepairOnRoute(Session& session, const PlanArgs& args, const v1::FindRouteResponse& route);
 
 // Starts nodes whose data was just restored from this backup.
-Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::BackupContents& backup);
+Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::BackupContents& backup,
+                        const std::function<void()>& on_start);
 
 grpc::Status DiagnoseNodes(Session& session, const PlanArgs& args,
                            v1::PlanRepairResponse& response);

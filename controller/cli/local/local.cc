@@ -309,8 +309,12 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   }
   DROVER_ASSIGN_OR_RETURN(const Inspection inspection,
                           CheckHost(env, options, mode.state, variables, command, is_down));
-  for (const std::string& project : inspection.Projects())
+  for (const std::string& project : inspection.Projects()) {
     DROVER_RETURN_IF_ERROR(CheckNoRestoreRuns(mode.state, project));
+    if (!command.needs().before)
+      DROVER_RETURN_IF_ERROR(
+          CheckRestoreIsFinished(mode.state, project, !inspection.DescribeDown(path).empty()));
+  }
   DROVER_ASSIGN_OR_RETURN(const FileLock client, RegisterClient(mode.state));
   // `drover-agent join` may have held the lock.
   DROVER_RETURN_IF_ERROR(CheckNotInFleet(env, command));
