@@ -102,7 +102,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.summary += is_refused ? " refuses Drover's login"
                                : " cannot be checked, because the controller cannot read a file";
     text.reason = sample.error;
-    text.command = is_refused && !rollout::IsOnLocalHost(cluster.spec)
+    text.command = !rollout::IsOnLocalHost(cluster.spec)
                        ? rollout::UpdateClusterCommand(cluster.spec.name)
                        : "";
   } else if (sample.fault == pb::ATTENTION_KIND_CLUSTER_UNREACHABLE) {

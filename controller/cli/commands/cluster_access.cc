@@ -1,11 +1,13 @@
 #include "controller/cli/commands/cluster_access.h"
 
+#include <algorithm>
 #include <filesystem>
 #include "common/base/files.h"
 #include "common/crypto/crypto.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/host_add/this_machine.h"
 #include "controller/cli/local/calls.h"
+#include "controller/cli/local/registry.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -85,7 +87,7 @@ StatusOr<local::ClusterFile> StoreAdminCertificate(Session& session, const local
                           file.WithAdminCertificate(stored, stored_key));
   Status accepted = CheckAdminCertificate(session, file, changed, args.certificate);
   if (accepted.ok()) return changed;
-  RemoveSecrets(session, changed, &file);
+  RemoveSecrets(session, changed);
   return accepted;
 }
 
@@ -131,14 +133,15 @@ StatusOr<std::string> StoreSecret(Session& session, const std::string& cluster,
   return CallStorePassword(session, cluster + "-" + crypto::RandomHex(4) + suffix, contents);
 }
 
-void RemoveSecrets(Session& session, const local::ClusterFile& file,
-                   const local::ClusterFile* kept) {
+void RemoveSecrets(Session& session, const local::ClusterFile& file) {
   using local::ClusterFile;
+  const auto registered = local::RegisteredClusters(session);
+  if (!registered.ok()) return;
   for (const auto field :
        {&ClusterFile::password_file, &ClusterFile::client_certificate, &ClusterFile::client_key}) {
     const std::filesystem::path path = file.*field;
     if (path.parent_path().filename() == "passwords" &&
-        (kept == nullptr || kept->*field != file.*field))
+        std::ranges::count(*registered, file.*field, field) == 0)
       CallStorePassword(session, path.filename(), "").IgnoreError();
   }
 }
@@ -178,7 +181,7 @@ StatusOr<SavedClusterFile> ApplyAndSave(Session& session, const local::ClusterFi
                                     &v1::ClusterService::Stub::ApplyCluster, request,
                                     kObserveTimeout)
                              .status());
-  if (known != nullptr) RemoveSecrets(session, *known, &file);
+  if (known != nullptr) RemoveSecrets(session, *known);
   SavedClusterFile saved;
   if (const Status written = SaveCopy(session, file, known, creates, &saved); !written.ok())
     saved.notes.push_back("the cluster file was not saved here: " + Message(written));

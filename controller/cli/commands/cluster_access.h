@@ -20,9 +20,8 @@ void AddAdminCertificateOptions(ArgParser* sub, AdminCertificateArgs& args);
 // never replaces one that is in use.
 StatusOr<std::string> StoreSecret(Session& session, const std::string& cluster,
                                   const std::string& suffix, const std::string& contents);
-// Those that StoreSecret has made for `file`, and that `kept` does not name. `kept` may be null.
-void RemoveSecrets(Session& session, const local::ClusterFile& file,
-                   const local::ClusterFile* kept);
+// Those that StoreSecret has made for `file`, and that no registered cluster names.
+void RemoveSecrets(Session& session, const local::ClusterFile& file);
 
 StatusOr<v1::TryClusterAccessResponse> TryAccess(Session& session, const local::ClusterFile& file);
 

@@ -123,7 +123,7 @@ class ClusterRegistrar {
   void RemovePassword(const std::string& path) {
     ClusterFile file;
     file.password_file = path;
-    RemoveSecrets(session_, file, nullptr);
+    if (!path.empty()) RemoveSecrets(session_, file);
   }
 
   StatusOr<local::Login> ReadLogin(const std::string& cluster, const std::string& user) {
@@ -148,11 +148,12 @@ class ClusterRegistrar {
           session_.Say("The stored password for " + result.name + " works, and stays.");
         return OkStatus();
       }
-      // The options may replace a certificate that cannot be read.
-      if (refusal.fault == v1::ACCESS_FAULT_LOCAL_FILE && !options_.admin.certificate.empty())
-        return OkStatus();
-      if (!refusal.IsOfLogin()) return local::ExplainRefusal(result.name, {user, ""}, refusal);
-      session_.Say(result.name + " refuses the stored password of " + user + ".", Tone::kWarn);
+      const bool lacks_file = refusal.fault == v1::ACCESS_FAULT_LOCAL_FILE;
+      if (!refusal.IsOfLogin() && !lacks_file)
+        return local::ExplainRefusal(result.name, {user, ""}, refusal);
+      session_.Say(
+          lacks_file ? refusal.text : result.name + " refuses the stored password of " + user + ".",
+          Tone::kWarn);
     }
     if (!session_.options().user.empty()) user = session_.options().user;
     for (int prompts = 1;; ++prompts) {
@@ -175,6 +176,7 @@ class ClusterRegistrar {
   Status Handle(SeenCluster& cluster, ClusterResult& result) {
     const ClusterFile* known = local::SameCluster(registered_, cluster.file);
     result.name = local::LocalName(registered_, cluster.file);
+    if (known != nullptr) DROVER_RETURN_IF_ERROR(ReplaceBrokenCertificate(*known, result));
     const bool is_edited = known != nullptr && !known->is_generated;
     if (is_edited ? !known->username.empty() : cluster.needs_login)
       DROVER_RETURN_IF_ERROR(LogIn(cluster, known, result));
@@ -216,9 +218,39 @@ class ClusterRegistrar {
     return file;
   }
 
+  // It is sent with every request, so one that has expired or cannot be read cuts Drover off.
+  Status ReplaceBrokenCertificate(const ClusterFile& known, ClusterResult& result) {
+    if (known.client_certificate.empty()) return OkStatus();
+    const auto reaches = [](const v1::TryClusterAccessResponse& answer) {
+      return answer.access_error().empty() ||
+             local::AccessError(answer.access_error(), answer.access_fault()).IsOfLogin();
+    };
+    // An older controller cannot try.
+    const auto with = TryAccess(session_, known);
+    if (!with.ok() || reaches(*with)) return OkStatus();
+    DROVER_ASSIGN_OR_RETURN(const ClusterFile plain, known.WithAdminCertificate("", ""));
+    DROVER_ASSIGN_OR_RETURN(const auto without, TryAccess(session_, plain));
+    if (!reaches(without) && options_.admin.certificate.empty()) return OkStatus();
+    session_.Say(
+        "The stored certificate of " + known.name + " does not work: " + with->access_error(),
+        Tone::kWarn);
+    DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
+                            WithAdminCertificate(session_, plain, options_.admin, !options_.yes));
+    if (file.client_certificate.empty())
+      return FailedPrecondition("to replace the certificate: " + UpdateCommand(known.name) +
+                                " --admin-certificate FILE --admin-key FILE");
+    result.stored_certificate = true;
+    return Apply(file, result);
+  }
+
+  std::string UpdateCommand(const std::string& cluster) {
+    return local::Hints(session_.env()).Rewrite("drover host add --cluster ") + ShellWord(cluster);
+  }
+
   Status UpdateAdminCertificate(ClusterResult& result) {
     const ClusterFile known = Registered(result.name);
-    if (known.username.empty() && known.client_certificate.empty()) return OkStatus();
+    if (result.stored_certificate || (known.username.empty() && known.client_certificate.empty()))
+      return OkStatus();
     const bool lacks_one = known.client_certificate.empty();
     DROVER_ASSIGN_OR_RETURN(
         const ClusterFile file,
@@ -229,8 +261,7 @@ class ClusterRegistrar {
       result.notes.push_back(
           "a rollback from the snapshot needs the admin certificate, and asks for it. To store it "
           "earlier: " +
-          local::Hints(session_.env()).Rewrite("drover host add --cluster ") +
-          ShellWord(result.name));
+          UpdateCommand(result.name));
     return OkStatus();
   }
 

@@ -223,6 +223,10 @@ StatusOr<ClusterFile> ClusterFile::WithAdminCertificate(const std::string& certi
   return Edited(*this, "tls", [&](YAML::Node& root) {
     root["tls"]["client_certificate"] = certificate;
     root["tls"]["client_key"] = key;
+    if (!certificate.empty()) return;
+    root["tls"].remove("client_certificate");
+    root["tls"].remove("client_key");
+    if (root["tls"].size() == 0) root.remove("tls");
   });
 }
 

@@ -49,6 +49,7 @@ struct ClusterFile {
   StatusOr<ClusterFile> AsGenerated(const std::string& new_name) const;
   // These keep the other lines as WithNodesOf does, and a generated file stays one.
   StatusOr<ClusterFile> WithLogin(const std::string& user, const std::string& password_path) const;
+  // An empty `certificate` removes it.
   StatusOr<ClusterFile> WithAdminCertificate(const std::string& certificate,
                                              const std::string& key) const;
   StatusOr<ClusterFile> WithMembers(const std::vector<ServiceRef>& more) const;

@@ -203,6 +203,7 @@ TEST(ClusterFileEditTest, KeepsTheOwnersLinesAndComments) {
                            " # old\n  - {host: c, project: p, service: s}\n"
                            "tls:\n  client_certificate: /c.pem\n  client_key: /k.pem\n");
   EXPECT_FALSE(file.is_generated);
+  EXPECT_EQ(file.WithAdminCertificate("", "").value().text.find("client_"), std::string::npos);
   EXPECT_TRUE(file.AsGenerated("search").value().WithLogin("admin", "/p").value().is_generated);
 }
 
