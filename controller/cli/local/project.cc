@@ -228,6 +228,11 @@ StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::s
         "they run on other hosts, set up a controller and enroll each host");
   }
   DROVER_ASSIGN_OR_RETURN(found.file, found.file.WithMembers(more_members));
+  // A rollback has asked for it. Files that are gone would cut Drover off.
+  if (known != nullptr && IsFile(known->client_certificate) && IsFile(known->client_key)) {
+    DROVER_ASSIGN_OR_RETURN(
+        found.file, found.file.WithAdminCertificate(known->client_certificate, known->client_key));
+  }
   DROVER_RETURN_IF_ERROR(Register(session, found.file, "the generated cluster file"));
   return found.file;
 }
