@@ -27,6 +27,14 @@ StatusOr<std::vector<local::ServiceRef>> FindRetiredServices(Session& session,
     const v1::MemberRef& place = node.member();
     if (node.node_id().empty() && (!is_enrolled(place.host()) || node.health().lacks_container()))
       gone.push_back({place.host(), place.project(), place.service()});
+    const auto host = std::ranges::find_if(hosts.hosts(), [&place](const v1::Host& one) {
+      return one.name() == place.host() && !one.revoked() && !one.connected();
+    });
+    if (node.node_id().empty() && host != hosts.hosts().end())
+      session.Say("Host " + place.host() +
+                      " is not connected. If it is gone for good, run drover host revoke " +
+                      ShellWord(place.host()) + ", and then this command again.",
+                  Tone::kWarn);
   }
   const bool has_left =
       std::cmp_less_equal(cluster.nodes_size(), file.members.size() - gone.size());

@@ -63,7 +63,9 @@ Finding RunP4(const CheckInput& in) {
         Join(problems),
         !revoked.empty() ? "to remove the nodes of " + revoked +
                                " from the cluster: " + UpdateClusterCommand(in.spec.name)
-        : any_away ? "start the agent on each host that is not connected; see drover host ls"
+        : any_away ? "start the agent on each host that drover host ls shows as not connected. If "
+                     "one is gone for good, " +
+                         HowToRetire(in.spec.name, "HOST")
                    : "correct members (node: NAME maps a service to its node) and apply the "
                      "cluster file again; for a host without an agent: drover host add USER@HOST");
   }
