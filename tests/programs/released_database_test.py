@@ -98,6 +98,16 @@ class SingleHostDatabaseTest(DatabaseCase):
         self.assert_resumes(rollout)
 
 
+class ClusterFileTest(DatabaseCase):
+    """Its endpoints are the agents, and none runs."""
+
+    def test_the_file_that_host_add_of_ccb27b7_wrote_is_applied(self) -> None:
+        self.start()
+        self.cli("cluster", "apply", str(DATA.parent / "ccb27b7/search.yaml"))
+        cluster = self.cli("cluster", "show", "search")
+        self.assertEqual([node["member"]["host"] for node in cluster["members"]], ["a", "b", "c"])
+
+
 class ReleasedDatabaseTest(DatabaseCase):
     def setUp(self) -> None:
         super().setUp()
