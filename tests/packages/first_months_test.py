@@ -60,7 +60,7 @@ class LongTest(HostAddCase):
         stored = CONTROL.sh("cd /var/lib/drover/passwords; stat -c '%U %a' . *").splitlines()
         self.assertEqual(stored, ["drover 700"] + ["drover 600"] * 3)
         key = self.script("sed -n 5p admin-key.pem").strip()
-        seen = CONTROL.sh("journalctl; drover events; ps -eo args; cat /var/lib/drover/*.db* | strings")
+        seen = CONTROL.sh("journalctl; drover events; ps -eo args; grep -aoh '[[:print:]]\\{8,\\}' /var/lib/drover/*.db*")
         self.assertEqual([secret for secret in (*PASSWORDS, key) if secret in seen], [])
 
     def change_password(self):
