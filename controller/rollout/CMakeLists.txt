@@ -40,6 +40,7 @@ drover_room(drover_planning
     planning/goal.cc
     planning/grouping.cc
     planning/health/cluster_health.cc
+    planning/health/dependencies.cc
     planning/health/node_health.cc
     planning/inventory.cc
     planning/match.cc
@@ -120,7 +121,7 @@ drover_room(drover_rollout
     full_restart/inspect_nodes.cc
     returning/return_to_service.cc
     repair/advice.cc
-    repair/dependencies.cc repair/diagnosis.cc
+    repair/diagnosis.cc
     repair/repair_plan.cc
     repair/repair_steps.cc repair/restored_backup.cc repair/serving_advice.cc
     rollback/current_nodes.cc

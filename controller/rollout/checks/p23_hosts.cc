@@ -5,8 +5,8 @@
 #include "common/base/quoting.h"
 #include "controller/model/update_command.h"
 #include "controller/rollout/checks/hosts.h"
+#include "controller/rollout/planning/health/dependencies.h"
 #include "controller/rollout/planning/wanted_image.h"
-#include "controller/rollout/repair/dependencies.h"
 
 namespace drover::rollout {
 namespace {

@@ -1,4 +1,4 @@
-#include "controller/rollout/repair/dependencies.h"
+#include "controller/rollout/planning/health/dependencies.h"
 
 #include <algorithm>
 #include "common/base/quoting.h"
@@ -46,7 +46,7 @@ std::vector<const ServiceView*> StoppedDependencies(const ServiceView& node,
 
 std::vector<const ServiceView*> LostDependencies(const ServiceView& node,
                                                  const ProjectView& project) {
-  constexpr Millis kLongestJob = std::chrono::minutes(2);
+  static constexpr Millis kLongestJob = std::chrono::minutes(2);
   if (!node.container || node.container->state != "running") return {};
   std::vector<const ServiceView*> lost = DependenciesOf(node, project);
   std::erase_if(lost, [](const ServiceView* service) {

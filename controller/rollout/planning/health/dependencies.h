@@ -1,6 +1,6 @@
 // The services under `depends_on` of a node, such as the collector of its log.
-#ifndef DROVER_CONTROLLER_ROLLOUT_REPAIR_DEPENDENCIES_H_
-#define DROVER_CONTROLLER_ROLLOUT_REPAIR_DEPENDENCIES_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_HEALTH_DEPENDENCIES_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_HEALTH_DEPENDENCIES_H_
 
 #include <string>
 #include <vector>
@@ -22,4 +22,4 @@ std::string DescribeDependencies(const ServiceView& node, const ProjectView& pro
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_DEPENDENCIES_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_HEALTH_DEPENDENCIES_H_
