@@ -74,7 +74,12 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
     if (choice.tier == kNoTier || lacks_snapshot)
       return FailedPrecondition("rollout " + id + " has no rollback");
   } else {
-    DROVER_ASSIGN_OR_RETURN(choice.request, UndoRequest(upgrade, tier, *world));
+    auto request = UndoRequest(upgrade, tier, *world);
+    if (!request.ok() && history.FinishesUpgradeByHand(*stored))
+      return FailedPrecondition(Message(request.status()) +
+                                ". Drover did not upgrade the nodes that ran " +
+                                stored->plan->Target() + " first");
+    DROVER_ASSIGN_OR_RETURN(choice.request, std::move(request));
     choice.tier = choice.request.tier;
     if (choice.tier == 3) upgrade = history.WithSnapshotInventory(upgrade);
     TakeRepositoriesOfAttempts(history.rollouts(), &upgrade);

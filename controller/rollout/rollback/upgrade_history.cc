@@ -45,8 +45,27 @@ bool ReplacesFailedPatch(const Rollout& repair, const Rollout& upgrade) {
          upgrade.phase != Phase::kSucceeded && repair.plan->from_version == upgrade.plan->Target();
 }
 
+// The owner has upgraded some nodes by hand after this attempt, so only its snapshot is older.
+bool HasSnapshotForMixedUpgrade(const Rollout& attempt, const Plan& mixed) {
+  const Plan& plan = *attempt.plan;
+  return mixed.mixed_versions && !plan.undo && !plan.mixed_versions && !plan.snapshot.empty() &&
+         attempt.snapshot_done && plan.from_version == mixed.from_version &&
+         plan.Target() == mixed.Target();
+}
+
 // The history knows nothing of that, and its advice would lead further back.
-Status CheckNoUpgradeByHand(const Plan& rollback, const ClusterObservation& cluster) {
+Status CheckNoUpgradeByHand(const Plan& rollback, const World& world) {
+  const ClusterObservation& cluster = world.cluster;
+  for (const PlannedMember& node : rollback.members) {
+    const ServiceView* service = world.Service(node.host, node.project, node.service);
+    if (!cluster.nodes.empty() || service == nullptr || !service->container) continue;
+    const std::string& image = service->container->image;
+    if (ReleaseIn(image, rollback.Target()) > ReleaseIn(node.to_image, rollback.Target()))
+      return FailedPrecondition(node.name + " has the image " + image +
+                                ", and Drover did not upgrade it, so it has no backup from before "
+                                "that. To start it: drover repair " +
+                                rollback.spec.name);
+  }
   const auto version = [](const NodeView& node) { return ParseVersion(node.version); };
   const auto newest = std::ranges::max_element(cluster.nodes, {}, version);
   if (newest == cluster.nodes.end() || version(*newest) <= ParseVersion(rollback.Target()))
@@ -141,9 +160,15 @@ const Rollout& UpgradeHistory::OriginOf(const Rollout& rollout) const {
       const bool continues = has_same_target || ReplacesFailedPatch(*origin, earlier);
       if (!continues || earlier.plan->undo) break;
       origin = &earlier;
+    } else if (HasSnapshotForMixedUpgrade(earlier, plan)) {
+      origin = &earlier;
     }
   }
   return *origin;
+}
+
+bool UpgradeHistory::FinishesUpgradeByHand(const Rollout& rollout) const {
+  return rollout.plan->mixed_versions && !rollout.plan->adopted && &OriginOf(rollout) == &rollout;
 }
 
 const Rollout* UpgradeHistory::UndoneBy(const std::string& id) const {
@@ -168,7 +193,7 @@ Status UpgradeHistory::CheckOrder(const std::string& id, const World* world,
     if (rollback->plan->request.restored)
       return Annotate(CheckUndoable(*rollback), "a restore has already undone upgrade " + id);
     if (world != nullptr && ChangesAfter(id).empty())
-      DROVER_RETURN_IF_ERROR(CheckNoUpgradeByHand(*rollback->plan, world->cluster));
+      DROVER_RETURN_IF_ERROR(CheckNoUpgradeByHand(*rollback->plan, *world));
     const Rollout* earlier =
         ChangesAfter(id).empty() ? LastRestorable(/*only_upgrades=*/true) : nullptr;
     return FailedPrecondition("rollout " + id + " was already rolled back by rollback " +

@@ -49,6 +49,8 @@ class UpgradeHistory {
   [[nodiscard]] const std::vector<Rollout>& rollouts() const { return rollouts_; }
   [[nodiscard]] const Rollout* Find(const std::string& id) const;
 
+  // Whether it found nodes on its target version that no rollout had upgraded.
+  [[nodiscard]] bool FinishesUpgradeByHand(const Rollout& rollout) const;
   // The rollback that has undone it, unless that was reverted.
   [[nodiscard]] const Rollout* UndoneBy(const std::string& id) const;
   // The later rollouts that have changed a version and are still in effect, newest first.
