@@ -155,7 +155,7 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
                           ? " is paused. This command neither resumes it nor changes its options."
                           : " has already started; attaching to it"));
   if (open->images.size() == 1 && open->kind == v1::ROLLOUT_KIND_UPGRADE) {
-    session.Say("its image is " + *open->images.begin() + "; to use another, end it first");
+    session.Say("its image is " + *open->images.begin() + "; to use another, add --image IMAGE");
   }
   WatchOptions options;
   options.id = open->id;

@@ -120,7 +120,9 @@ class Router {
   }
 
   [[nodiscard]] std::string OpenId() const { return open_->id.str(); }
-  [[nodiscard]] bool IsSame() const { return open_ != nullptr && HasGoal(*open_->plan, goal_); }
+  [[nodiscard]] bool IsSame() const {
+    return open_ != nullptr && HasGoal(*open_->plan, goal_) && !LeavesFailedBuild(*open_, goal_);
+  }
 
   // A cleanup may wait without end for a node that is down, so a new plan can take it over.
   [[nodiscard]] bool IsWorking() const {
@@ -252,8 +254,10 @@ class Router {
     const bool retries = HasHold(*open_, PauseCause::kFailure);
     const std::string& image = open_->plan->request.image;
     const std::string again = " Drover tries it again" + (image.empty() ? "" : " with " + image);
-    return WithConsent({.step = RouteStep::kResume,
-                        .text = DescribeOpen() + (retries ? again + "." : " Drover resumes it.")});
+    const char* other = image.empty() || !goal_.image.empty() ? "." : "; --image names another.";
+    return WithConsent(
+        {.step = RouteStep::kResume,
+         .text = DescribeOpen() + (retries ? again + other : " Drover resumes it.")});
   }
 
   [[nodiscard]] Route Abort() const {
@@ -350,6 +354,7 @@ class Router {
     route.text = DescribeStates(nodes) + "Drover " + (goal_.repair || is_all ? "" : "first ") +
                  (nodes.front()->is_stuck ? "restarts " : "starts ") +
                  (nodes.size() == 1 ? nodes.front()->name : "these nodes") +
+                 (nodes.size() > 1 && nodes.front()->is_stuck ? " together" : "") +
                  (route.image.empty() ? ". " : " on " + route.image + ". ");
     return EndingOpen(std::move(route));
   }

@@ -4,6 +4,7 @@
 
 #include "common/base/version_range.h"
 #include "controller/rollout/planning/versions/releases.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::rollout {
 namespace {
@@ -53,6 +54,18 @@ bool HasGoal(const Plan& plan, const PlanRequest& goal) {
   return goal.image == open.image_pattern ||
          std::ranges::count(plan.members, FillVersion(goal.image, plan.Target()),
                             &PlannedMember::to_image) > 0;
+}
+
+bool LeavesFailedBuild(const Rollout& open, const PlanRequest& goal) {
+  const Plan& plan = *open.plan;
+  if (goal.kind != Kind::kUpgrade || !goal.image.empty() || goal.to_version != plan.Target() ||
+      plan.request.image.empty() || !plan.request.final_version.empty() ||
+      !IsPausedAfterReturn(open))
+    return false;
+  // The tag that the version alone stands for has the form of the old one.
+  const PlannedMember& node = plan.members.front();
+  const auto before = ParseVersionTag(node.from_image), tried = ParseVersionTag(node.to_image);
+  return before && tried && before->suffix.empty() && !tried->suffix.empty();
 }
 
 }  // namespace drover::rollout

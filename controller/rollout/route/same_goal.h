@@ -5,6 +5,7 @@
 #include <string>
 
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/rollout.h"
 
 namespace drover::rollout {
 
@@ -13,6 +14,9 @@ namespace drover::rollout {
 bool NamesTarget(const std::string& to, const Plan& plan);
 
 bool HasGoal(const Plan& plan, const PlanRequest& goal);
+
+// Whether `goal` names only the version, after the nodes have returned from a special build of it.
+bool LeavesFailedBuild(const Rollout& open, const PlanRequest& goal);
 
 }  // namespace drover::rollout
 
