@@ -115,8 +115,16 @@ class ClusterRegistrar {
                                           const std::string& password_file) {
     if (known == nullptr || known->is_generated) return TryLogin(cluster, user, password_file);
     DROVER_ASSIGN_OR_RETURN(const ClusterFile file, known->WithLogin(user, password_file));
-    DROVER_ASSIGN_OR_RETURN(const v1::TryClusterAccessResponse answer, TryAccess(session_, file));
     cluster.file.username = user;
+    // With the admin certificate, the cluster ignores the password. But it may require a
+    // certificate.
+    if (!file.client_certificate.empty()) {
+      DROVER_ASSIGN_OR_RETURN(const ClusterFile plain, file.WithAdminCertificate("", ""));
+      DROVER_ASSIGN_OR_RETURN(const auto answer, TryAccess(session_, plain));
+      local::AccessError error(answer.access_error(), answer.access_fault());
+      if (error.text.empty() || error.IsOfLogin()) return error;
+    }
+    DROVER_ASSIGN_OR_RETURN(const v1::TryClusterAccessResponse answer, TryAccess(session_, file));
     return local::AccessError(answer.access_error(), answer.access_fault());
   }
 
@@ -237,8 +245,9 @@ class ClusterRegistrar {
     DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
                             WithAdminCertificate(session_, plain, options_.admin, !options_.yes));
     if (file.client_certificate.empty())
-      return FailedPrecondition("to replace the certificate: " + UpdateCommand(known.name) +
-                                " --admin-certificate FILE --admin-key FILE");
+      return FailedPrecondition(
+          "fix that, or replace the certificate: " + UpdateCommand(known.name) +
+          " --admin-certificate FILE --admin-key FILE");
     result.stored_certificate = true;
     return Apply(file, result);
   }
