@@ -77,6 +77,10 @@ std::string RemedyOfSilence(const CheckInput& in) {
       return "start the missing cluster manager nodes with their data, and delete no volume. If "
              "you have corrected the settings, apply them with drover repair " +
              in.spec.name;
+    case AccessFault::kLocalFile:
+      return "make that file readable for the controller" +
+             (IsOnLocalHost(in.spec) ? ""
+                                     : ", or replace it: " + UpdateClusterCommand(in.spec.name));
     case AccessFault::kLogin:
       if (!IsOnLocalHost(in.spec))
         return "to enter the password: " + UpdateClusterCommand(in.spec.name);
