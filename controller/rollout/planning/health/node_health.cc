@@ -120,7 +120,8 @@ bool IsStuck(const ServiceView& service, const health::NodeHealth& health, const
 }
 
 std::string FullHeapRemedy(const std::string& location) {
-  return "its heap is full: raise -Xms and -Xmx in " +
+  return "its heap is full: unless indices.breaker.total.limit is set too low, raise -Xms and -Xmx "
+         "in " +
          (location.empty() ? "OPENSEARCH_JAVA_OPTS" : location);
 }
 
