@@ -180,8 +180,10 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!m.node.stopped() && !m.start_check && seen.connected &&
       NeedsRestartOnResume(e.planned(i), seen))
     return e.EnterStep(i, MemberStep::kStop);
-  // Its owner may have replaced it during the pause.
-  if (!m.node.stopped() && seen.container) m.container = seen.container->id;
+  // Its owner may have replaced it during the pause, or during a status request, which then fails.
+  if (seen.container &&
+      (!m.node.stopped() || (m.attempts > 0 && seen.container->image == e.planned(i).to_image)))
+    m.container = seen.container->id;
   const bool of_ours = seen.connected && seen.container &&
                        (m.container.empty() || seen.container->id == m.container);
   if (of_ours) {
