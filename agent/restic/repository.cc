@@ -9,6 +9,7 @@
 #include <re2/re2.h>
 #include <algorithm>
 #include <array>
+#include <climits>
 #include <csignal>
 #include <set>
 #include <thread>
@@ -201,6 +202,11 @@ StatusOr<std::vector<Snapshot>> Repository::List(bool lock) const {
       Run({"snapshots", "--tag=drover", lock ? "--no-lock=false" : "--no-lock"}, "/", add));
   std::ranges::stable_sort(all, std::greater(), &Snapshot::time);
   return all;
+}
+
+bool IsThisHost(const std::string& name) {
+  std::array<char, HOST_NAME_MAX + 1> own{};
+  return ::gethostname(own.data(), HOST_NAME_MAX) == 0 && name == own.data();
 }
 
 StatusOr<Snapshot> ChooseSnapshot(std::vector<Snapshot> all, const std::string& id,

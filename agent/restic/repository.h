@@ -61,6 +61,9 @@ class Repository {
   std::optional<Millis> transfer_limit_;
 };
 
+// Whether restic gives that name to the snapshots of this host, unless RESTIC_HOST is set.
+bool IsThisHost(const std::string& name);
+
 }  // namespace drover::agent::restic
 
 #endif  // DROVER_AGENT_RESTIC_REPOSITORY_H_

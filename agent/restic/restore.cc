@@ -2,8 +2,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <climits>
 
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/project/compose_cli.h"
@@ -29,11 +27,6 @@ std::string StateOfData(const std::string& directory) {
   return LookAtTree(directory, /*with_ctime=*/false).value_or(TreeLook()).state;
 }
 
-bool IsThisHost(const std::string& name) {
-  std::array<char, HOST_NAME_MAX + 1> own{};
-  return ::gethostname(own.data(), HOST_NAME_MAX) == 0 && name == own.data();
-}
-
 class Restorer {
  public:
   Restorer(const Task& task, Snapshot snapshot)
@@ -57,6 +50,10 @@ class Restorer {
     // The owner may have adapted the files, after a node did not start on this host.
     plan_.keeps_files = task_.request.at("keep_files") || !installed_.empty();
     DROVER_RETURN_IF_ERROR(PlanRestore(task_, about, compose_, plan_));
+    if (!task_.request.contains("confirmed") && !WasUploadedHere() && IsFile(UploadRecord()))
+      Emit("warning", "snapshot " + snapshot_.id + " is from " + snapshot_.host +
+                          ", although this host has backed the project up too. To choose another "
+                          "from restic snapshots, add --snapshot ID");
     json shown = {{"snapshot", snapshot_.id},
                   {"host", snapshot_.host},
                   {"project", plan_.place.name},
@@ -99,6 +96,10 @@ class Restorer {
  private:
   // Snapshot → data directory → its state when it was restored.
   [[nodiscard]] std::string RecordPath() const { return task_.scratch + ".json"; }
+
+  [[nodiscard]] std::string UploadRecord() const {
+    return task_.request.at("used_marker").get<std::string>() + "-" + snapshot_.project;
+  }
 
   [[nodiscard]] Status WithAdvice(const Status& download) const {
     if (download.ok() || download.code() == StatusCode::kResourceExhausted ||
@@ -188,10 +189,8 @@ class Restorer {
 
   // With RESTIC_HOST, or after a change of the host's name, only the record of the upload shows it.
   [[nodiscard]] bool WasUploadedHere() const {
-    const std::string marker = task_.request.at("used_marker");
-    const std::string last_upload = ReadFile(marker + "-" + snapshot_.project).value_or("");
-    return last_upload.find(" " + snapshot_.id) != std::string::npos ||
-           (IsThisHost(snapshot_.host) && IsFile(marker));
+    return ReadFile(UploadRecord()).value_or("").find(" " + snapshot_.id) != std::string::npos ||
+           (IsThisHost(snapshot_.host) && IsFile(task_.request.at("used_marker")));
   }
 
   bool UsesRemoteStore(const RestoredNode& node, const json& mounts) {

@@ -283,6 +283,10 @@ StatusOr<json> Upload(const Task& task) {
         WriteFileAtomically(record, name + summary.at("snapshot_id").get<std::string>(), 0600));
     return summary;
   };
+  if (!earlier.empty() && !IsFile(record) && !IsThisHost(earlier.front().host))
+    Emit("warning", "the last backup of this cluster is from " + earlier.front().host +
+                        ". If the cluster still runs there, give this copy another repository: a "
+                        "restore takes the newest backup from either host");
   // With a damaged parent, restic reports as errors the files that it sends again.
   std::string parent;
   const std::string last_upload = ReadFile(record).value_or("");
