@@ -53,7 +53,7 @@ View WithoutInternalNames(View view) {
 View WithClusterNames(View view, const std::map<std::string, std::string>& rollouts) {
   view.rewrite = [rollouts, last = view.rewrite](std::string text) {
     for (const auto& [cluster, id] : rollouts) {
-      if (id.empty() || text.find(id) == std::string::npos) continue;
+      if (id.empty() || cluster.empty() || text.find(id) == std::string::npos) continue;
       RE2::GlobalReplace(&text, "(drover rollout [a-z-]+ )" + RE2::QuoteMeta(id) + R"(\b)",
                          R"(\1)" + cluster);
     }

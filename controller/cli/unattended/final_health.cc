@@ -67,7 +67,8 @@ std::string DescribeIllHealth(Session& session, const v1::Cluster& cluster,
     return name + " refuses writes: " + cluster.write_blocks() + next;
   for (const v1::AttentionItem& item : attention.items()) {
     if (IsAboutHealth(session, item, cluster))
-      return item.summary() + "; " + item.reason() + "; next: " + item.command();
+      return item.summary() + "; " + item.reason() +
+             (item.reason().ends_with(':') ? " " : "; next: ") + item.command();
   }
   if (HasBadVerdict(cluster)) {
     std::string text = name + " " + cluster.verdict().text();
