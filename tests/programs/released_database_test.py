@@ -46,7 +46,7 @@ class DatabaseCase(unittest.TestCase):
 
     def start(self, *flags: str) -> None:
         with socket.create_server(("127.0.0.1", 0)) as free:
-            address = f"127.0.0.1:{free.getsockname()[1]}"
+            self.address = address = f"127.0.0.1:{free.getsockname()[1]}"
         argv = [f"{BIN}/drover-controller", "--config", f"{self.home}/config", "--data-folder", str(self.home),
                 "--socket", f"{self.home}/sock", "--listen", address, "--advertise", address, *flags]
         self.controller = self.enterContext(subprocess.Popen(argv, stderr=subprocess.PIPE, text=True, env={}))
@@ -103,6 +103,9 @@ class ClusterFileTest(DatabaseCase):
 
     def test_the_file_that_host_add_of_ccb27b7_wrote_is_applied(self) -> None:
         self.start()
+        for host in "abc":
+            argv = [BIN / "drover-agent", "--state-dir", self.home / host, "join", "--token-file", "-", "--name", host, self.address]
+            subprocess.run(argv, input=self.cli("token", "create")["token"], text=True, capture_output=True, timeout=60, env={}, check=True)
         self.cli("cluster", "apply", str(DATA.parent / "ccb27b7/search.yaml"))
         cluster = self.cli("cluster", "show", "search")
         self.assertEqual([node["member"]["host"] for node in cluster["members"]], ["a", "b", "c"])
