@@ -358,6 +358,7 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   world.at = parts_.clock->Now();
   const std::string downgrade = jobs::ReadFileDowngrade(*parts_.agents, cluster.spec, world);
   const std::lock_guard lock(mutex_);
+  if (!Load().ok()) return;
   const auto is_current = [&] {
     const auto known = state_.clusters.find(cluster.spec.name);
     return known != state_.clusters.end() && known->second.file == cluster.file;
