@@ -42,11 +42,12 @@ std::string RetiredHost(const CheckInput& in) {
 
 Finding RunP4(const CheckInput& in) {
   std::vector<std::string> problems;
-  bool any_away = false;
+  std::string away;  // a host
   for (const Match& match : in.matches) {
-    any_away = any_away || match.host == nullptr || !match.host->connected;
+    if (match.host == nullptr || !match.host->connected) away = match.spec->host;
     if (match.node == nullptr) problems.push_back(Place(*match.spec) + ": " + match.problem);
   }
+  const bool any_away = !away.empty();
   // A node whose host is away cannot be matched: that is said already.
   for (const std::string& name :
        any_away ? std::vector<std::string>() : UnmatchedNodes(in.matches, in.world.cluster)) {
@@ -63,9 +64,8 @@ Finding RunP4(const CheckInput& in) {
         Join(problems),
         !revoked.empty() ? "to remove the nodes of " + revoked +
                                " from the cluster: " + UpdateClusterCommand(in.spec.name)
-        : any_away ? "start the agent on each host that drover host ls shows as not connected. If "
-                     "one is gone for good, " +
-                         HowToRetire(in.spec.name, "HOST")
+        : any_away ? "start the agent on each host that is not connected; see drover host ls. If " +
+                         away + " is gone for good, " + HowToRetire(in.spec.name, away)
                    : "correct members (node: NAME maps a service to its node) and apply the "
                      "cluster file again; for a host without an agent: drover host add USER@HOST");
   }
