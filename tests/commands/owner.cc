@@ -3,6 +3,7 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
 
+#include <absl/strings/str_cat.h>
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <sstream>
@@ -136,13 +137,14 @@ void Owner::CarryOut(const std::string& instruction) {
 void Owner::Follow(const std::string& printed, const std::function<bool()>& during) {
   // The first would accept a loss unread, and the others need what this installation lacks.
   if (StartsWithAny(printed, {"drover dismiss", "drover token", "drover snapshot",
-                              "drover cluster apply", "drover host add"}))
+                              "drover cluster apply", "drover host add", "drover host revoke"}))
     return;
   if (!printed.starts_with("drover ")) {
     CarryOut(printed);
     return drover.Pass(kBootTime);
   }
-  const std::string running = TagOf(site.hosts.front().Container().image);
+  std::string running;
+  for (const SimHost& host : site.hosts) running = std::max(running, TagOf(host.Container().image));
   const std::string version =
       printed.starts_with("drover restart") ? running.substr(0, running.find('-')) : target_;
   std::string command = absl::StrReplaceAll(
@@ -211,6 +213,11 @@ void Owner::FollowAdvice() {
       drover.Pass(kCrashTime);
     }
     advice.insert(advice.begin(), printed.begin(), printed.end());
+    // Once another try has failed, the owner reads what else the command takes.
+    if (const std::string version = OptionOf(next, "--to");
+        !version.empty() && absl::StrContains(last_result.output, "it also takes a fixed image"))
+      advice.insert(advice.begin(), absl::StrCat("drover upgrade shop --to ", version, " --image ",
+                                                 ImageOf(version + "-fixed")));
   }
   oracle.Require(oracle.Trouble().empty(), "dead end: " + oracle.Trouble());
 }
