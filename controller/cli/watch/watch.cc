@@ -97,7 +97,8 @@ class RolloutWatch {
     }
     const v1::Cluster* cluster = cluster_ ? &*cluster_ : nullptr;
     const View view = session_.ErrView();
-    if (options_.is_preliminary) {
+    // The command ends with a repair that fails, so the owner needs its next steps.
+    if (options_.is_preliminary && !(rollout_.repair() && has_stopped_)) {
       rollout_.clear_actions();
       rollout_.clear_next_commands();
       rollout_.clear_next_steps();
