@@ -59,6 +59,21 @@ class LongTest(ServingCase):
         self.assertEqual(output.count("Started opensearch"), 1)
         self.assert_cluster(OLD)
 
+    def test_full_heap_on_two_of_three_nodes(self):
+        names = ("opensearch", "second", "third")
+        of_three = (f"discovery.seed_hosts={','.join(names)}", f"cluster.initial_cluster_manager_nodes={','.join(names)}")
+        small, large = "-Xms256m -Xmx256m", "-Xms3g -Xmx3g -Xmn24m"
+        three = "".join(node(name, images.reference(OLD), f"node.name={name}", *of_three) for name in names)
+        three = re.sub(r"\./(\w+)-data", r"\1", three) + "volumes: {opensearch: {}, second: {}, third: {}}\n"
+        self.start(three.replace(small, large, 1), names=())
+        self.seed(3)
+        self.call("PUT", "/_cluster/settings", {"persistent": {"indices.breaker.total.limit": "10%"}})
+        self.says(("status", "."), "second rejects requests", "third rejects requests")
+        write_file(self.file, "services:\n" + three.replace(small, large))
+        self.says(("restart", ".", "--yes"), "together", status=REFUSED)
+        self.says(("restart", ".", "--yes", "--continue"), status=0)
+        self.assertEqual(self.call("GET", "/_cluster/health")["number_of_nodes"], 3)
+
     def test_red_index(self):
         self.start_one()
         self.call("PUT", "/nowhere?wait_for_active_shards=0", {"settings": {"index.routing.allocation.require.rack": "none"}})

@@ -30,6 +30,7 @@ class RouteFollower {
 
  private:
   Exit TakeSteps() {
+    std::set<v1::RouteStep> taken;
     bool has_gone_back = false;
     for (Exit exit = Exit::kOk;; session_.Explain({Line()})) {
       const grpc::Status status =
@@ -44,7 +45,7 @@ class RouteFollower {
       // Only stopped nodes are left to start. Another plan would undo an earlier upgrade.
       if (has_gone_back && (route_.step() != v1::ROUTE_STEP_REPAIR || !IsAllowed())) return exit;
       if (!IsAllowed()) return WithoutConsent();
-      if (route_.is_preliminary() && !RecordStep()) {
+      if (route_.is_preliminary() && !taken.insert(route_.step()).second) {
         session_.Fail("the last step has not lasted: " + route_.text());
         return exit == Exit::kOk ? Exit::kFailed : exit;
       }
@@ -54,14 +55,6 @@ class RouteFollower {
       if (!route_.is_preliminary() || !LetsContinue(exit)) return exit;
       has_changed_ = has_changed_ || route_.step() != v1::ROUTE_STEP_ATTACH;
     }
-  }
-
-  // False if this step was taken before, for any of its nodes.
-  bool RecordStep() {
-    if (route_.members().empty()) return taken_.emplace(route_.step(), "").second;
-    return std::ranges::all_of(route_.members(), [this](const std::string& node) {
-      return taken_.emplace(route_.step(), node).second;
-    });
   }
 
   [[nodiscard]] bool IsRollback() const {
@@ -180,7 +173,6 @@ class RouteFollower {
   const PlanArgs& args_;
   const GoalCommand& command_;
   v1::FindRouteResponse route_;
-  std::set<std::pair<v1::RouteStep, std::string>> taken_;
   bool is_first_ = true, has_changed_ = false;
 };
 

@@ -351,11 +351,12 @@ class Router {
                                                       : goal_.to_version;
     }
     for (const NodeSituation* node : nodes) route.members.push_back(Place(node->member));
-    route.text = DescribeStates(nodes) + "Drover " + (goal_.repair || is_all ? "" : "first ") +
-                 (nodes.front()->is_stuck ? "restarts " : "starts ") +
-                 (nodes.size() == 1 ? nodes.front()->name : "these nodes") +
-                 (nodes.size() > 1 && nodes.front()->is_stuck ? " together" : "") +
-                 (route.image.empty() ? ". " : " on " + route.image + ". ");
+    route.text =
+        DescribeStates(nodes) + "Drover " + (goal_.repair || is_all ? "" : "first ") +
+        (nodes.front()->is_stuck ? "restarts " : "starts ") +
+        (nodes.size() == 1 ? nodes.front()->name : "these nodes") +
+        (nodes.size() > 1 && nodes.front()->is_stuck ? " together, so search may be down" : "") +
+        (route.image.empty() ? ". " : " on " + route.image + ". ");
     return EndingOpen(std::move(route));
   }
 
@@ -363,17 +364,17 @@ class Router {
   [[nodiscard]] std::optional<Route> RestartByRepair() const {
     if (goal_.kind != Kind::kRestart || !goal_.image.empty() || goal_.from_files)
       return std::nullopt;
-    Nodes nodes = Where([this](const NodeSituation& node) {
+    const Nodes nodes = Where([this](const NodeSituation& node) {
       return node.is_down || (node.is_stuck && (goal_.members.empty() ||
                                                 std::ranges::count(goal_.members, node.name) > 0));
     });
     if (nodes.empty()) return std::nullopt;
-    const Nodes down = Where(&NodeSituation::is_down);
-    const bool is_all = nodes.size() == s_.nodes.size();
-    // A repair stops its nodes together, and a stuck node still votes.
-    if (!is_all && !s_.lacks_manager) nodes = down.empty() ? Nodes{nodes.front()} : down;
-    Route route = StartFirst(nodes, /*may_replace=*/true, is_all);
-    route.needs_continue = open_ != nullptr || !down.empty();
+    Route route =
+        StartFirst(nodes, /*may_replace=*/true, /*is_all=*/nodes.size() == s_.nodes.size());
+    // Several restart together, because one that rejects requests blocks the recovery of another.
+    // That can take down a cluster that still serves in part.
+    route.needs_continue = open_ != nullptr || !Where(&NodeSituation::is_down).empty() ||
+                           (nodes.size() > 1 && nodes.size() < s_.nodes.size());
     return route;
   }
 

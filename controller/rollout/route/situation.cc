@@ -112,7 +112,6 @@ Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
   situation.half_replaced = FindHalfReplaced(history);
   situation.emptied = world.unfinished_restore;
   situation.answers = world.cluster_error.empty();
-  situation.lacks_manager = world.cluster_fault == AccessFault::kNoManager;
   for (const Match& match : MatchMembers(spec, world)) {
     situation.nodes.push_back(DescribeNode(match, spec, world));
     if (situation.open != nullptr) AddProgress(*situation.open, &situation.nodes.back());

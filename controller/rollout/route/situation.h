@@ -42,7 +42,6 @@ struct Situation {
   const Rollout* half_replaced = nullptr;
   std::optional<UnfinishedRestore> emptied = std::nullopt;
   bool answers = false;
-  bool lacks_manager = false;
   std::vector<NodeSituation> nodes = {};
   // The snapshot from before an upgrade that has changed some nodes, and is not finished.
   std::optional<SnapshotOrigin> first_snapshot = std::nullopt;

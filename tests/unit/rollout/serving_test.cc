@@ -52,21 +52,18 @@ TEST_F(ServingTest, ASingleNodeRejectsRequestsIfItsClusterDoes) {
   EXPECT_EQ(FirstHealth().Text(), "rejects requests: Data too large");
 }
 
-TEST_F(ServingTest, StuckNodesRestartOneAtATimeWhileThereIsAQuorumToLose) {
+TEST_F(ServingTest, SeveralStuckNodesOfAClusterThatStillServesRestartOnlyWithConsent) {
   Situation situation;
   for (const MemberSpec& member : spec_.members)
     situation.nodes.push_back({.member = member, .has_agent = true, .is_stuck = true});
   PlanRequest goal;
   goal.kind = Kind::kRestart;
-  const auto members = [&] { return FindRoute(situation, goal, "").members; };
-  EXPECT_EQ(members().size(), 3U);
+  const auto needs_continue = [&] { return FindRoute(situation, goal, "").needs_continue; };
+  EXPECT_FALSE(needs_continue()) << "nothing serves";
   situation.nodes[2].is_stuck = false;
-  EXPECT_THAT(members(), ::testing::ElementsAre(Place(spec_.members[0])));
+  EXPECT_TRUE(needs_continue());
   situation.nodes[1].is_stuck = false;
-  situation.nodes[1].is_down = true;
-  EXPECT_THAT(members(), ::testing::ElementsAre(Place(spec_.members[1])));
-  situation.lacks_manager = true;
-  EXPECT_EQ(members().size(), 2U);
+  EXPECT_FALSE(needs_continue());
 }
 
 TEST_F(ServingTest, AStoppedDependencyIsNamedBeforeTheNodeStops) {
