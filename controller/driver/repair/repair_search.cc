@@ -168,6 +168,7 @@ Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rol
   RepairSearch search(agents, draft, report);
   for (const DiagnosedNode& node : report->nodes) {
     if (!upgrade || node.service.built || draft.spec.external_files) continue;
+    if (!node.down && rollout::KeepsOwnVersion(report->nodes, upgrade, draft.request)) continue;
     if (node.data_version > upgrade) {
       return FailedPrecondition(node.facts().version + " has written the data of " + node.name +
                                 ", and OpenSearch cannot be downgraded to " + upgrade->ToString());

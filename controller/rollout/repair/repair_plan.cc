@@ -167,12 +167,21 @@ std::vector<PlannedMember> SelectForRepair(const std::vector<std::string>& place
   return left;
 }
 
+bool KeepsOwnVersion(const std::vector<DiagnosedNode>& nodes, const std::optional<Version>& named,
+                     const PlanRequest& request) {
+  const auto has_it = [&](const auto& node) { return !node.down || node.data_version == named; };
+  const auto is_newer = [&](const auto& node) { return node.data_version > named; };
+  return named && request.image.empty() && std::ranges::all_of(nodes, has_it) &&
+         std::ranges::any_of(nodes, is_newer);
+}
+
 std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
                                         const ClusterSpec& spec, const World& world,
                                         const std::optional<Version>& upgrade,
                                         const PlanRequest& request) {
   if (const auto own = VersionAfterMove(nodes); own && !request.restored && request.image.empty())
     return {{.version = *own, .moved = true}};
+  if (KeepsOwnVersion(nodes, upgrade, request)) return {{*upgrade}};
   std::vector<RepairTarget> targets;
   const auto add = [&](const std::optional<Version>& version) {
     if (!version || std::ranges::count(targets, *version, &RepairTarget::version) > 0) return;

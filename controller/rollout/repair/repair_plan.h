@@ -18,6 +18,11 @@ struct RepairTarget {
   bool operator==(const RepairTarget&) const = default;
 };
 
+// Whether the nodes that are down are to start on the version of their data, although others are
+// newer. A rollback asks for that, because it rebuilds the newer nodes from their replicas.
+bool KeepsOwnVersion(const std::vector<DiagnosedNode>& nodes, const std::optional<Version>& named,
+                     const PlanRequest& request);
+
 // In the order in which they are tried: the least change first. `upgrade` is the target of an
 // upgrade that is to follow. Of `request`, the waivers count.
 std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,

@@ -65,7 +65,10 @@ class Router {
     }
     if (s_.rollback_tier != 0) {
       const Nodes old = StoppedOldNodes();
-      return old.empty() ? PlanRollback() : StartFirst(old, /*may_replace=*/false);
+      if (old.empty()) return PlanRollback();
+      Route route = StartFirst(old, /*may_replace=*/false);
+      route.to_version = s_.upgrade->plan->from_version;
+      return route;
     }
     // Its abort starts the nodes that it has stopped.
     if (open_ != nullptr && open_ == s_.upgrade) return {.is_preliminary = !down.empty()};
