@@ -208,7 +208,10 @@ void Owner::FollowAdvice() {
     std::vector<std::string> printed = PrintedCommands(last_result.output);
     if (oracle.HasChanged() || drover.rollout_ids().size() > rollouts ||
         drover.OpenRollout(site.name).has_value() != was_open) {
-      std::erase_if(tried, [&next](const auto& one) { return one != next && AsksForAdvice(one); });
+      // A repair that has started one node may be advised again for another.
+      std::erase_if(tried, [&](const auto& one) {
+        return (one != next || last_result.exit == 0) && AsksForAdvice(one);
+      });
       advice = {"drover status"};
       drover.Pass(kCrashTime);
     }
