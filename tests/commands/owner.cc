@@ -208,9 +208,13 @@ void Owner::FollowAdvice() {
     std::vector<std::string> printed = PrintedCommands(last_result.output);
     if (oracle.HasChanged() || drover.rollout_ids().size() > rollouts ||
         drover.OpenRollout(site.name).has_value() != was_open) {
-      // A repair that has started one node may be advised again for another.
+      // A repair that has started one node may be advised again for another that is stopped.
+      const bool may_repeat =
+          last_result.exit == 0 && std::ranges::any_of(site.hosts, [](const SimHost& host) {
+            return host.Container().state != "running";
+          });
       std::erase_if(tried, [&](const auto& one) {
-        return (one != next || last_result.exit == 0) && AsksForAdvice(one);
+        return (one != next || may_repeat) && AsksForAdvice(one);
       });
       advice = {"drover status"};
       drover.Pass(kCrashTime);
