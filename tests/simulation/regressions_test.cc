@@ -13,6 +13,13 @@ TEST(Regression, AnElectionBetweenTheGateAndTheStop) {
     ElectionMoves at=34748)");
 }
 
+TEST(Regression, OneEmptyNodeRunsAloneBeforeARollbackIsResumed) {
+  ExpectNoViolation(R"(
+    seed=9800019444 undo=3
+    NodeNeverJoins host=2 at=2435
+    NodeCrashLoops at=6216)");
+}
+
 TEST(Regression, AnExternalFileOnAHostThatIsDownAtTheEnd) {
   ExpectNoViolation(R"(
     seed=5027202470 managers=1 companions=1 allocation_was_set via_agents shared external_files

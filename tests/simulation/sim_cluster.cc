@@ -156,6 +156,10 @@ bool SimCluster::Refuses(int i, const std::string& version) const {
 void SimCluster::Leave(int i) {
   Node& node = nodes_[static_cast<size_t>(i)];
   if (!node.joined) return;
+  // Without a quorum, empty volumes bootstrap no cluster, so they keep no UUID.
+  const bool has_formed = HasManager() || std::ranges::any_of(volumes_, [this](const Volume& one) {
+                            return one.state != nullptr && one.state->uuid == uuid_;
+                          });
   node.joined = false;
   if (creates_indexes) newest_index_ = std::max(newest_index_, OldestVersionWithout(i), IsOlder);
   for (Shard& shard : shards_) {
@@ -173,7 +177,7 @@ void SimCluster::Leave(int i) {
       if (was_primary && others) copy.primary = false;
     }
   }
-  volumes_[static_cast<size_t>(i)] = {node.id, SaveState()};
+  if (has_formed) volumes_[static_cast<size_t>(i)] = {node.id, SaveState()};
   for (auto& [name, snapshot] : snapshots_) {
     if (snapshot.view.state == "IN_PROGRESS") snapshot.disturbed = true;
   }
