@@ -16,7 +16,7 @@ Status CheckUndoable(const Rollout& undone) {
   if (is_repair && (!undone.plan->others.empty() || undone.plan->mixed_versions)) {
     return FailedPrecondition(
         "repair " + id +
-        " cannot be rolled back: its backups are not those of a whole cluster on one version. "
+        " cannot be rolled back: it has no backup of a whole cluster on one version. "
         "To roll back an earlier upgrade, find its ID with: drover rollout ls");
   }
   if (!is_repair && undone.plan->ChangesImages() && !undone.plan->ChangesVersion()) {
