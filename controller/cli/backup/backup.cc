@@ -1,6 +1,7 @@
 #include "controller/cli/backup/backup.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <nlohmann/json.hpp>
 
 #include "common/base/quoting.h"
@@ -111,7 +112,11 @@ Status SendNewestBackup(Session& session, const ResticArgs& args, bool must_exis
 
 Status ExplainFailedUpload(Session& session, const ResticArgs& args, const Status& status) {
   if (status.ok() || status.code() == StatusCode::kNotFound) return status;
-  std::string command = "drover backup " + session.local()->cluster + " --upload-only";
+  // A timer's log is read in another directory.
+  std::error_code error;
+  const std::string path = std::filesystem::canonical(session.local()->path, error);
+  std::string command =
+      "drover backup " + (error ? session.local()->cluster : ShellWord(path)) + " --upload-only";
   const bool is_printable = !args.repository.empty() && !args.password_file.empty() &&
                             WithoutUrlPassword(args.repository, args.repository) == args.repository;
   if (is_printable)
