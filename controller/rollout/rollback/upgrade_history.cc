@@ -39,7 +39,7 @@ bool RestoresOlderVersion(const Rollout& restore, const Rollout& upgrade) {
          ParseVersion(restore.plan->Target()) < ParseVersion(upgrade.plan->Target());
 }
 
-// Such a repair has backups of only some nodes, so the way back is that of the upgrade.
+// Such a repair has backups of only some nodes, so a rollback uses the upgrade's backup.
 bool ReplacesFailedPatch(const Rollout& repair, const Rollout& upgrade) {
   return repair.plan->request.repair && !HasRollback(repair) &&
          upgrade.phase != Phase::kSucceeded && repair.plan->from_version == upgrade.plan->Target();
