@@ -8,6 +8,7 @@
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/repair/serving_advice.h"
 
 namespace drover::driver {
 namespace {
@@ -91,7 +92,6 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   if (options.request.repair || (options.preflight && backs_up))
     question->backed_up_services.push_back(member.service);
   if (options.request.repair) {
-    question->diagnosed_services.push_back(member.service);
     question->processes = options.preflight;  // for whether its image is still on the host
     question->restores.push_back({member.service, "", "", ""});
     if (service == nullptr || options.request.HasTarget()) return;
@@ -132,8 +132,10 @@ Questions QuestionsFor(const rollout::ClusterSpec& spec, const ObserveOptions& o
   for (const rollout::MemberSpec& member : spec.members) {
     const rollout::HostView* host = world.Host(member.host);
     if (host == nullptr || !host->connected) continue;
-    AskAboutMember(member, *host, options, world.cluster,
-                   &questions[{member.host, member.project}]);
+    fleet::ProjectQuestion& question = questions[{member.host, member.project}];
+    AskAboutMember(member, *host, options, world.cluster, &question);
+    if (options.request.repair || (options.preflight && rollout::MayAwaitElection(world)))
+      question.diagnosed_services.push_back(member.service);
   }
   const bool upgrades = options.request.MovesCompanions() && !options.request.repair;
   if (!upgrades && options.request.kind != rollout::Kind::kRollback) return questions;

@@ -404,9 +404,8 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
     } else if (const auto api = ObserveCluster(spec, options, &world);
                api != nullptr && options.request.adopt && !spec.snapshot.repository.empty()) {
       FindAdoptable(spec, *api, &world);
-    } else if (api == nullptr && world.cluster_fault == rollout::AccessFault::kOther &&
-               rollout::LogsShowNoManager(spec, world)) {
-      world.cluster_fault = rollout::AccessFault::kNoManager;
+    } else {
+      rollout::FindLostQuorumInLogs(spec, &world);
     }
     return world;
   }
@@ -429,6 +428,7 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
   if (options.images && UpdateReports(&world)) {
     world.projects = Ask(spec, options, world)->Wait();
   }
+  rollout::FindLostQuorumInLogs(spec, &world);
   if (NeedsComparison(spec, options, world)) {
     ObserveOptions comparing = options;
     comparing.preflight = true;

@@ -8,6 +8,7 @@
 #include "controller/jobs/gathering.h"
 #include "controller/jobs/messages.h"
 #include "controller/rollout/planning/health/cluster_health.h"
+#include "controller/rollout/repair/serving_advice.h"
 
 namespace drover::jobs {
 namespace {
@@ -23,10 +24,10 @@ std::string Versions(const std::vector<rollout::NodeView>& nodes) {
   return Joined({versions.begin(), versions.end()}, ", ");
 }
 
-void SetProblem(const Status& status, Look* look) {
+void SetProblem(const Status& status, rollout::AccessFault fault, Look* look) {
   look->set_problem(Message(status));
   look->set_problem_cause(rollout::CauseOf(status));
-  look->set_access_fault(FaultToProto(rollout::FaultOf(status)));
+  look->set_access_fault(FaultToProto(fault));
 }
 
 rollout::World ReportedWorld(const Parts& parts, const rollout::ClusterSpec& spec,
@@ -61,13 +62,16 @@ bool NeedsInspection(const rollout::ClusterSpec& spec, const rollout::World& wor
 }
 
 void InspectMembers(const Parts& parts, const rollout::ClusterSpec& spec, Millis timeout,
-                    rollout::World* world) {
+                    bool reads_logs, rollout::World* world) {
   std::set<ProjectKey> wanted;
-  for (const auto& member : spec.members) wanted.emplace(member.host, member.project);
+  fleet::ProjectQuestion question{rollout::WantedEnvironment(), {}};
+  for (const auto& member : spec.members) {
+    wanted.emplace(member.host, member.project);
+    if (reads_logs) question.diagnosed_services.push_back(member.service);
+  }
   Gathering<ProjectKey, rollout::ProjectView> inspections(
-      wanted, [&parts](const ProjectKey& key, const auto& done) {
-        parts.agents->InspectProject(key.first, key.second, {rollout::WantedEnvironment(), {}},
-                                     kInspectTimeout, done);
+      wanted, [&parts, &question](const ProjectKey& key, const auto& done) {
+        parts.agents->InspectProject(key.first, key.second, question, kInspectTimeout, done);
       });
   for (const auto& [key, answer] : inspections.Await(timeout)) {
     rollout::ProjectView& project = world->projects[key];
@@ -77,6 +81,14 @@ void InspectMembers(const Parts& parts, const rollout::ClusterSpec& spec, Millis
       project.error = Message(answer.status());
     }
   }
+}
+
+// In a copy, because the hosts' reports must stay if an agent does not answer in time.
+rollout::AccessFault FaultByLogs(const Parts& parts, const rollout::ClusterSpec& spec,
+                                 rollout::World world) {
+  InspectMembers(parts, spec, kInspectTimeout, /*reads_logs=*/true, &world);
+  rollout::FindLostQuorumInLogs(spec, &world);
+  return world.cluster_fault;
 }
 
 std::string NodeNameOf(const rollout::Match& match) {
@@ -193,11 +205,13 @@ Look ReadClusterStatus(const Parts& parts, const rollout::ClusterSpec& spec, Dep
   world.cluster_fault = rollout::FaultOf(status);
   if (world.cluster_fault == rollout::AccessFault::kOverloaded)
     world.cluster_error = rollout::CauseOf(status);
+  if (!spec.service && rollout::MayAwaitElection(world))
+    world.cluster_fault = FaultByLogs(parts, spec, world);
   if (NeedsInspection(spec, world, depth))
     InspectMembers(parts, spec, depth == Depth::kMembers ? kInspectTimeout : kInspectTimeoutOfLists,
-                   &world);
+                   /*reads_logs=*/false, &world);
   Look look = DescribeStatus(spec, world, depth, answers.write_blocks);
-  if (!status.ok()) SetProblem(status, &look);
+  if (!status.ok()) SetProblem(status, world.cluster_fault, &look);
   return look;
 }
 

@@ -24,6 +24,19 @@ std::string WhereIs(const DiagnosedNode& node, const std::string& setting) {
   return node.LocationOf(setting).empty() ? "" : " in " + node.LocationOf(setting);
 }
 
+bool LogsShowNoManager(const ClusterSpec& spec, const World& world) {
+  constexpr Millis kFirstElection = std::chrono::minutes(2);
+  bool awaits = false;
+  for (const MemberSpec& member : spec.members) {
+    const ServiceView* service = world.Service(member.host, member.project, member.service);
+    if (service == nullptr || !service->container || service->container->state != "running")
+      continue;
+    if (world.at - service->container->started_at < kFirstElection) return false;
+    awaits = awaits || (service->node != nullptr && health::AwaitsElection(service->node->log));
+  }
+  return awaits;
+}
+
 }  // namespace
 
 std::optional<Advice> AdviceForLostQuorum(const DiagnosedNode& node,
@@ -61,17 +74,14 @@ std::optional<Advice> AdviceForLostQuorum(const DiagnosedNode& node,
       "opensearch-node unsafe-bootstrap, which can lose data."};
 }
 
-bool LogsShowNoManager(const ClusterSpec& spec, const World& world) {
-  constexpr Millis kFirstElection = std::chrono::minutes(2);
-  bool awaits = false;
-  for (const MemberSpec& member : spec.members) {
-    const ServiceView* service = world.Service(member.host, member.project, member.service);
-    if (service == nullptr || !service->container || service->container->state != "running")
-      continue;
-    if (world.at - service->container->started_at < kFirstElection) return false;
-    awaits = awaits || (service->node != nullptr && health::AwaitsElection(service->node->log));
-  }
-  return awaits;
+bool MayAwaitElection(const World& world) {
+  return !world.cluster_error.empty() && world.cluster_fault == AccessFault::kOther;
+}
+
+void FindLostQuorumInLogs(const ClusterSpec& spec, World* world) {
+  if (!MayAwaitElection(*world) || !LogsShowNoManager(spec, *world)) return;
+  world->cluster_fault = AccessFault::kNoManager;
+  world->cluster_error.insert(0, "the nodes log that they have no cluster manager; ");
 }
 
 std::optional<Advice> AdviceForRunningNode(const DiagnosedNode& node, const ClusterSpec& spec,

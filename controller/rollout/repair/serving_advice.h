@@ -13,9 +13,10 @@ namespace drover::rollout {
 std::optional<Advice> AdviceForLostQuorum(const DiagnosedNode& node,
                                           const std::vector<std::string>& log);
 
-// Whether the log of a running node shows that, well after the last start of any node. The Security
-// plugin hides it from requests.
-bool LogsShowNoManager(const ClusterSpec& spec, const World& world);
+// The Security plugin before 3.1 hides from requests that no cluster manager is elected.
+bool MayAwaitElection(const World& world);
+// Sets that fault if the log of a running node shows it, well after the last start of any node.
+void FindLostQuorumInLogs(const ClusterSpec& spec, World* world);
 
 // For a node that runs; nothing if it has none of these faults.
 std::optional<Advice> AdviceForRunningNode(const DiagnosedNode& node, const ClusterSpec& spec,

@@ -434,7 +434,10 @@ TEST_F(RepairTest, OnlyALastingWaitOfThePresentRunShowsThatThereIsNoManager) {
     for (const char* host : {"h1", "h2", "h3"})
       Service(host).container->started_at = world_.at - std::chrono::minutes(age);
     facts_["h1"]->log = {wait, next};
-    return LogsShowNoManager(HealthySpec(), world_);
+    World silent = world_;
+    silent.cluster_error = "OpenSearch Security not initialized";
+    FindLostQuorumInLogs(HealthySpec(), &silent);
+    return silent.cluster_fault == AccessFault::kNoManager;
   };
   EXPECT_TRUE(shows("[t][INFO ][o.o.n.Node] [os-1] started", 5));
   EXPECT_FALSE(shows(wait, 1));
