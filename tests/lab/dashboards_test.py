@@ -70,6 +70,15 @@ class LongTest(ServingCase):
         self.edit(images.reference("3.8.0", companion.REPOSITORY), images.reference(NEW, companion.REPOSITORY))
         self.says(("status", "."), "its Compose file already names", "up -d --no-deps dashboards")
 
+    def test_taken_port(self):
+        self.start_both()
+        self.shell(*self.compose, "stop", "dashboards")
+        self.shell("docker", "run", "-d", "--name", "other-page", "-p", "5690:80", "--entrypoint", "sleep", images.reference(OLD), "999")
+        self.addCleanup(self.try_shell, "docker", "rm", "-f", "other-page")
+        self.assertNotEqual(self.try_shell(*self.compose, "up", "-d").returncode, 0)
+        self.all_name("the container other-page has port 5690")
+        self.says(("upgrade", ".", "--to", NEW, "--dry-run"), "the container other-page has port 5690")
+
     def test_slow_and_interrupted_migration(self):
         self.start_both(f"COMPANION_FAULTY_VERSION={NEW}", "COMPANION_MIGRATION_SECONDS=70")
         write_file(self.directory / "cluster.yaml", CLUSTER_FILE)

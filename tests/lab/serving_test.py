@@ -5,7 +5,7 @@ import re
 import sys
 import unittest
 
-from drover_lab import check, companion, hosts, images, registry, settings, terminal
+from drover_lab import check, companion, distribution, hosts, images, registry, settings, terminal
 from drover_lab.shell import exclusive, wait_until, write_file
 from safeguards_test import HOME, PORT, REFUSED, SafeguardCase, node
 from single_host_test import HOST, NEW, OLD, UPGRADE
@@ -105,6 +105,29 @@ class LongTest(ServingCase):
         self.says(("repair", ".", "--yes"), status=0)
         self.assert_cluster(OLD, 2)
 
+    def test_lost_quorum_behind_the_security_plugin(self):
+        """Before 3.1, a node that starts without a cluster manager answers only that security is not initialized."""
+        distribution.ensure([OLD])
+        variables = ("discovery.seed_hosts=gone", "cluster.initial_cluster_manager_nodes=opensearch", "node.name=opensearch",
+                     f"OPENSEARCH_INITIAL_ADMIN_PASSWORD={distribution.ADMIN_PASSWORD}")
+        image = images.reference(OLD, distribution.REPOSITORY)
+        first = node("opensearch", image, *variables)
+        second = node("second", image, "discovery.seed_hosts=opensearch", "node.name=second", variables[-1])
+        self.start(first + second, names=("opensearch", "second"))
+
+        def ask(method, path):
+            return self.try_shell("curl", "-sk", "-X", method, "-u", f"admin:{distribution.ADMIN_PASSWORD}",
+                                  f"https://127.0.0.1:{PORT}{path}").stdout
+
+        wait_until("both nodes", lambda: '"number_of_nodes":2' in ask("GET", "/_cluster/health"), 600, every=2)
+        ask("POST", "/_cluster/voting_config_exclusions?node_names=opensearch")
+        self.shell(*self.compose, "down")
+        self.start(first, names=())
+        wait_until("the refusal", lambda: "not initialized" in ask("GET", "/"), 300, every=2)
+        wait_until("the verdict", lambda: "no cluster manager" in self.drover("status", ".").stdout, 240, every=10)
+        self.says(("repair", ".", "--plan"), "no quorum", "Do not delete any volume")
+        self.says(NIGHTLY, "no cluster manager", "delete no volume")
+
     def test_failing_health_check(self):
         check_line = '    healthcheck: {test: "echo it is not green; false", interval: 1s, retries: 1}\n'
         application = f"""  app:
@@ -131,6 +154,9 @@ class LongTest(ServingCase):
         self.addCleanup(self.try_shell, "docker", "rm", "-f", "other-search")
         output = self.says(("repair", ".", "--yes"), f"The container other-search has port {PORT}", status=REFUSED)
         self.assertNotIn("trial", output)
+        self.assertNotEqual(self.try_shell(*self.compose, "up", "-d").returncode, 0)
+        self.all_name(f"container other-search has port {PORT}")
+        self.shell(*self.compose, "stop")
         self.shell("docker", "rm", "-f", "other-search")
         self.says(UPGRADE, "start collector", status=0)
         self.assert_cluster(NEW)

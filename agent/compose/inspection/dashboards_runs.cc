@@ -7,6 +7,7 @@
 #include "agent/compose/containers/dashboards_probe.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/node_runs.h"
+#include "agent/compose/project/outcome.h"
 #include "agent/docker/listening_ports.h"
 
 namespace drover::agent {
@@ -41,6 +42,8 @@ bool DashboardsRuns::IsRootless() {
 health::DashboardsRun DashboardsRuns::Ask(const ContainerDetail& container) {
   const std::optional<int> exit_code = ReadLastExit(engine_, container).code;
   const bool runs = container.state == "running";
+  if (!runs && !container.error.empty())
+    return {.message = ShowableLine(container.error), .last_exit_code = exit_code};
   // It was stopped on purpose, so its log explains nothing.
   if (!runs && (exit_code.value_or(0) == 0 || exit_code >= 128))
     return {.last_exit_code = exit_code};
@@ -65,7 +68,7 @@ health::DashboardsRun DashboardsRuns::Ask(const ContainerDetail& container) {
 
 // The lock is not held while the container is asked.
 health::DashboardsRun DashboardsRuns::Refresh(const ContainerDetail& container) {
-  Entry entry{container.started_at, container.state, Ask(container)};
+  Entry entry{container.started_at, container.state, container.error, Ask(container)};
   const Time now = clock_->Now();
   const Millis age = std::chrono::duration_cast<Millis>(now - container.started_at);
   const bool is_settled = container.state != "running" || entry.run.IsReady();
@@ -82,7 +85,8 @@ health::DashboardsRun DashboardsRuns::Read(const ContainerDetail& container) {
   const auto found = entries_.find(container.id);
   const Entry known = found == entries_.end() ? Entry() : found->second;
   lock.unlock();
-  const bool is_known = known.started_at == container.started_at && known.state == container.state;
+  const bool is_known = known.started_at == container.started_at &&
+                        known.state == container.state && known.error == container.error;
   health::DashboardsRun run = is_known ? known.run : Refresh(container);
   run.files_edited = container.state == "running" && !run.IsReady() && HasEditedFile(container);
   return run;

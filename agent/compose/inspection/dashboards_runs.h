@@ -27,7 +27,7 @@ class DashboardsRuns {
  private:
   struct Entry {
     Time started_at{};
-    std::string state = {};
+    std::string state = {}, error = {};
     health::DashboardsRun run = {};
     Time due{};
   };

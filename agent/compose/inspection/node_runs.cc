@@ -32,7 +32,7 @@ constexpr Millis kRunLogTimeout{2000}, kRunLogPause{5000};
 constexpr size_t kMostCachedRuns = 1024;
 constexpr size_t kLinesForCause = 60;
 constexpr uint64_t kFullDiskBytes = uint64_t{16} << 20;
-constexpr int kExitTerminated = 143, kExitCouldNotStart = 128;
+constexpr int kExitKilled = 137, kExitTerminated = 143, kExitCouldNotStart = 128;
 
 bool HasProcess(const ContainerDetail& container) {
   return container.state == "running" || container.state == "paused";
@@ -129,7 +129,8 @@ std::optional<uint64_t> UsableBytes(const std::string& directory) {
 LastExit ReadLastExit(Engine* engine, const ContainerDetail& container) {
   if (!HasProcess(container)) {
     // After a start that failed, the Engine keeps the exit code of the stop before it.
-    const bool is_outdated = !container.error.empty() && container.exit_code == kExitTerminated;
+    const bool is_outdated = !container.error.empty() && (container.exit_code == kExitTerminated ||
+                                                          container.exit_code == kExitKilled);
     return {is_outdated ? kExitCouldNotStart : container.exit_code, container.oom_killed,
             container.started_at};
   }
