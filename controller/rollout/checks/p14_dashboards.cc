@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 
 namespace drover::rollout {
 namespace {
@@ -67,6 +68,13 @@ Finding RunP14(const CheckInput& in) {
             ? "change its image in the Compose files too"
             : "list it under companions in the cluster file, or upgrade it after the last node");
   }
+  std::vector<Problem> faults;
+  for (const DashboardsFault& fault : FindDashboardsFaults(in.spec, in.world)) {
+    faults.push_back({fault.summary + (fault.cause.empty() ? "" : ": " + fault.cause),
+                      "fix that first, unless the upgrade is the fix: drover repair " +
+                          in.spec.name + " --dry-run says how"});
+  }
+  if (!faults.empty()) return WarnOf(faults);
   return Pass("no Dashboards service is incompatible with " + to->ToString() +
               " after the upgrade");
 }
