@@ -72,7 +72,11 @@ std::string LargerHeapRemedy(const ClusterSpec& spec) {
 std::string RemedyOfSilence(const CheckInput& in) {
   switch (in.world.cluster_fault) {
     case AccessFault::kOverloaded:
-      return LargerHeapRemedy(in.spec);
+      if (in.spec.members.size() == 1 || !in.world.cluster.rejections.empty())
+        return LargerHeapRemedy(in.spec);
+      // A restart would be refused again, because no node is known to be the cause.
+      return "find the node that logs CircuitBreakingException; " + FullHeapRemedy() +
+             ", stop that node with Compose, then run drover repair " + in.spec.name;
     case AccessFault::kNoManager:
       return "start the missing cluster manager nodes with their data, and delete no volume. If "
              "you have corrected the settings, apply them with drover repair " +

@@ -85,6 +85,22 @@ TEST_F(ServingTest, AFixOfDashboardsIsAppliedByRecreatingIt) {
             "docker compose up -d --no-deps --force-recreate opensearch-dashboards");
 }
 
+TEST_F(ServingTest, APlanWarnsOfADashboardsThatHasFailed) {
+  ServiceView& dashboards = AddService("opensearch-dashboards", "exited");
+  dashboards.image = dashboards.container->image = "opensearch-dashboards:2.17.1";
+  EXPECT_EQ(RunOne("P14", world_).verdict, Verdict::kPass) << "stopped on purpose";
+  dashboards.container->dashboards =
+      health::DashboardsRun{.message = "bad key", .last_exit_code = 64};
+  ExpectWarns(RunOne("P14", world_), "has exited with code 64: bad key");
+}
+
+TEST_F(ServingTest, TheRemedyForAFullHeapOfAnUnknownNodeIsNotTheRefusedRestart) {
+  world_.cluster = {};
+  world_.cluster_error = "Data too large";
+  world_.cluster_fault = AccessFault::kOverloaded;
+  EXPECT_THAT(RunOne("P1", world_).remedy, ::testing::EndsWith("drover repair " + spec_.name));
+}
+
 TEST_F(ServingTest, AVendorsDashboardsGetsAVerdictUnlessItMayServeOtherNodes) {
   ContainerView& container = *AddService("wazuh-dashboard", "exited").container;
   container.dashboards = health::DashboardsRun();
