@@ -31,6 +31,11 @@ std::string MissingSource(const Sources& sources, const CheckInput& in, const Ma
 
 Finding WithEvidence(const Check& check, const CheckInput& in) {
   Finding finding = check.run(in);
+  // Any other remedy would miss the cause.
+  const auto absent = std::ranges::find(in.matches, nullptr, &Match::service);
+  if (finding.verdict == Verdict::kNotChecked && check.relies_on.containers &&
+      absent != in.matches.end())
+    return NotChecked(MissingSource(check.relies_on, in, *absent), "");
   if (finding.verdict != Verdict::kPass) return finding;
   if (check.relies_on.nodes && !in.world.cluster_error.empty()) return NotChecked(kUnreachable, "");
   std::vector<std::string> missing;

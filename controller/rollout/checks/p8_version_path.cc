@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -37,6 +38,9 @@ Finding RunP8(const CheckInput& in) {
     return Block("the nodes' version cannot be read (GET _nodes)",
                  "check that the nodes are reachable");
   }
+  // P23 blocks then.
+  if (*from == *to && std::ranges::count(in.matches, nullptr, &Match::service) > 0)
+    return NotChecked("the nodes that answer run " + to->ToString() + " already (see P23)", "");
   const PathVerdict path = CheckPath(*from, *to, IsSecured(in.spec));
   const Version last = ParseVersion(in.request.final_version).value_or(*to);
   if (path.allowed && last > kNewestKnownRelease) {
