@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "controller/cli/attention_list.h"
+#include "controller/cli/render/text.h"
 #include "controller/cli/render/verdict.h"
 #include "controller/cli/unattended/failed_rollout.h"
 
@@ -91,18 +92,22 @@ grpc::Status FetchSettledClusters(Session& session, const PlanArgs& args,
                                   v1::ListClustersResponse& list) {
   const Time until = session.env().clock->Now() +
                      std::min<Millis>(std::chrono::minutes(1), session.Patience(Millis::max()));
-  for (;; session.env().sleep(std::chrono::seconds(3))) {
+  for (bool told = false;; told = true) {
     grpc::Status status = FetchSelectedClusters(session, args, list);
-    if (!status.ok() || session.env().clock->Now() >= until ||
-        std::ranges::none_of(list.clusters(), MayBeStarting))
+    const auto starting = std::ranges::find_if(list.clusters(), MayBeStarting);
+    if (!status.ok() || session.env().clock->Now() >= until || starting == list.clusters().end())
       return status;
+    if (!told)
+      session.Say(Sanitize(starting->name()) + " may be starting; waiting for up to a minute");
+    session.env().sleep(std::chrono::seconds(3));
   }
 }
 
-RunFailures FindUnhealthyClusters(Session& session, const PlanArgs& args) {
+RunFailures FindUnhealthyClusters(Session& session, const PlanArgs& args, bool may_be_starting) {
   v1::ListClustersResponse list;
   std::optional<v1::GetAttentionResponse> fetched;
-  grpc::Status status = FetchSettledClusters(session, args, list);
+  grpc::Status status = may_be_starting ? FetchSettledClusters(session, args, list)
+                                        : FetchSelectedClusters(session, args, list);
   if (status.ok()) status = FetchAttention(session, fetched);
   if (!status.ok()) return {{Exit::kError, "the health check failed: " + status.error_message()}};
   const v1::GetAttentionResponse attention = fetched.value_or(v1::GetAttentionResponse());

@@ -13,7 +13,7 @@ grpc::Status FetchSettledClusters(Session& session, const PlanArgs& args,
                                   v1::ListClustersResponse& list);
 
 // One for each cluster that is not, or could not be checked.
-RunFailures FindUnhealthyClusters(Session& session, const PlanArgs& args);
+RunFailures FindUnhealthyClusters(Session& session, const PlanArgs& args, bool may_be_starting);
 
 }  // namespace drover::cli
 

@@ -200,7 +200,7 @@ Exit UpgradeUnattended(Session& session, const SeveralArgs& given) {
   const Status upload = UploadAfterUpgrade(session, args, upgraded);
   // After the upload, which can take hours. Before the removal, which may end a write block that
   // the owner has to hear of.
-  RunFailures unhealthy = FindUnhealthyClusters(session, args);
+  RunFailures unhealthy = FindUnhealthyClusters(session, args, upgraded != Exit::kRefused);
   if (upgraded == Exit::kWatchEnded && !unhealthy.empty()) {
     // "Still running" alone would hide an outage from whoever reads only the last line.
     failures.front().why.insert(0, unhealthy.front().why + "; ");
