@@ -215,6 +215,12 @@ bool AskWhyExhausted(RestClient& client, ClusterObservation& cluster,
 }
 
 // The explanation of an unassigned primary; no value if there is none, or it cannot be read.
+// Much cheaper than the routing table.
+bool MayBeRed(RestClient& client) {
+  const StatusOr<json> health = AskJson(client, {.path = "/_cluster/health?filter_path=status"});
+  return !health.ok() || Text(At(*health, {"status"})) == "red";
+}
+
 std::optional<json> ExplainAnyPrimary(RestClient& client) {
   const StatusOr<json> state = AskJson(
       client,
@@ -309,7 +315,7 @@ StatusOr<rollout::AllocationExplanation> ExplainFirstUnassigned(RestClient& clie
   if (answer.status == 400) return rollout::AllocationExplanation();
   DROVER_ASSIGN_OR_RETURN(json shard, SuccessJson(request, answer));
   // OpenSearch may pick a replica although a primary is missing.
-  if (!Truth(At(shard, {"primary"}))) {
+  if (!Truth(At(shard, {"primary"})) && MayBeRed(client)) {
     if (const std::optional<json> primary = ExplainAnyPrimary(client)) shard = *primary;
   }
   return rollout::AllocationExplanation{ExplainShard(shard), Text(At(shard, {"index"})),
