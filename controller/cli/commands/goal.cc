@@ -42,6 +42,7 @@ class RouteFollower {
       // An older controller has no routes. The plan reports any other error.
       if (!status.ok()) return has_gone_back ? exit : command_.plan(nullptr, is_first_);
       if (route_.has_rollout()) session_.NameByCluster(route_.rollout());
+      if (args_.dry_run) return ShowStep();
       // Only stopped nodes are left to start. Another plan would undo an earlier upgrade.
       if (has_gone_back && (route_.step() != v1::ROUTE_STEP_REPAIR || !IsAllowed())) return exit;
       if (!IsAllowed()) return WithoutConsent();
@@ -79,6 +80,18 @@ class RouteFollower {
     if (!route_.text().empty())
       AppendWrapped(lines, route_.text(), 0, Tone::kPlain, session_.ErrView());
     session_.SayLines(lines);
+  }
+
+  // Later steps depend on what the first one finds.
+  Exit ShowStep() {
+    if (route_.step() == v1::ROUTE_STEP_PLAN || route_.step() == v1::ROUTE_STEP_DECISION ||
+        route_.step() == v1::ROUTE_STEP_NONE)
+      return TakeStep();
+    // A script expects a plan.
+    if (session_.options().format != Format::kTable) return command_.plan(nullptr, is_first_);
+    SayText();
+    session_.Say(kDryRunEnding);
+    return Exit::kOk;
   }
 
   // A script gets what it got before there were routes.

@@ -18,7 +18,10 @@ struct GoalCommand {
   std::function<Exit(const v1::FindRouteResponse* route, bool is_first)> plan;
 };
 
-// Of `args` it reads the cluster, the waivers, --yes, --continue and --detach.
+inline constexpr char kDryRunEnding[] =
+    "nothing was changed; to start it, run the same command without --dry-run";
+
+// Of `args` it reads the cluster, the waivers, --yes, --continue, --detach and --dry-run.
 Exit ReachGoal(Session& session, const PlanArgs& args, const GoalCommand& command);
 
 // Whether the owner can be asked about a paused rollout, or has answered with --continue.

@@ -164,7 +164,8 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   command.typed = UpgradeCommand(given);
   *command.request.mutable_goal() = RequestOf(args);
   command.plan = [&](const v1::FindRouteResponse* route, bool is_first) {
-    return PlanAndRun(session, route == nullptr ? args : OnRoute(args, *route), is_first);
+    const PlanArgs next = route == nullptr ? args : OnRoute(args, *route);
+    return args.dry_run ? MakePlan(session, next) : PlanAndRun(session, next, is_first);
   };
   return ReachGoal(session, args, command);
 }
@@ -192,7 +193,9 @@ Exit Roll(Session& session, const SeveralArgs& args) {
       args.kind == v1::ROLLOUT_KIND_RESTART ? "drover restart" : "drover upgrade";
   const Status which = CheckWhich(args, command);
   if (!which.ok()) return session.Fail(which);
-  if (args.dry_run) return MakePlan(session, args);
+  if (args.dry_run)
+    return args.choice.empty() && !args.unattended ? Upgrade(session, args)
+                                                   : MakePlan(session, args);
   if (args.may_continue && (args.unattended || !args.choice.empty()))
     return session.Fail("--continue applies to one cluster, and not with --unattended");
   if (const Status usable = CheckUpload(session, args); !usable.ok())
@@ -273,7 +276,7 @@ Exit MakePlan(Session& session, const PlanArgs& given) {
   if (ChangesNothing(plan)) return Exit::kOk;
   local::ExplainImpact(session, plan);
   if (args.dry_run) {
-    session.Say("nothing was changed; to start it, run the same command without --dry-run");
+    session.Say(kDryRunEnding);
     return Exit::kOk;
   }
   session.Say("nothing was changed; start it with: drover apply " +
