@@ -79,7 +79,8 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
 
 Status CheckCommand(const PlanArgs& args) {
   if (!args.to.empty() && !IsVersion(args.to) && !IsVersionRange(args.to))
-    return InvalidArgument(NotATarget(args.to) + "; for another tag, use --image");
+    return InvalidArgument(NotATarget(args.to) +
+                           ". For another tag, add --image REPOSITORY:TAG to the version in it");
   if (!args.max_backup_age.empty() && args.detach) {
     return InvalidArgument("--max-backup-age cannot be combined with --detach: it acts at the end");
   }

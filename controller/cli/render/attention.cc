@@ -41,7 +41,8 @@ void AppendAttentionItem(Lines& out, const v1::AttentionItem& item, bool details
   if (!item.command().empty() && item.next_steps().empty())
     out.emplace_back("    " + Sanitize(item.command()), Tone::kDim);
   if (item.dismissible())
-    out.emplace_back("    to accept it: drover dismiss " + Sanitize(item.subject()), Tone::kDim);
+    out.emplace_back("    to hide this without a fix: drover dismiss " + Sanitize(item.subject()),
+                     Tone::kDim);
 }
 
 }  // namespace

@@ -41,12 +41,11 @@ Problem StrangerProblem(const CheckInput& in, const ServicePlace& place, const I
                                                  : service->image;
     others.push_back(ServicePlace{place.host, place.project, name}.Text() + ", which would get " +
                      image);
-    lines.push_back(now + " in full for " + name);
+    lines.push_back("image: " + now + " for " + name);
   }
   return {"the tag of " + place.Text() + " is shared with " + Join(others, 20) + "; it is set in " +
               EditedLine(edit),
-          "use separate tags: in the Compose file, write " + Join(lines, 20) +
-              ", or write the image of " + place.service + " in full"};
+          "give each its own tag: in the Compose file, write " + Join(lines, 20)};
 }
 
 }  // namespace

@@ -117,7 +117,7 @@ TEST(SharedVersion, AnotherProductIsNamedAndRefusedRunningOrNot) {
   AddSharer(world, "logstash", "registry.test:5000/logstash:2.17.1");
   const CheckResult result = RunOne("P23", world, SharedSpec());
   testing::ExpectBlocks(result, "is shared with h1/search/logstash");
-  EXPECT_THAT(result.remedy, HasSubstr("use separate tags"));
+  EXPECT_THAT(result.remedy, HasSubstr("give each its own tag"));
   EXPECT_THAT(result.remedy, HasSubstr("registry.test:5000/logstash:2.17.1"));
   testing::Project(world, "h1").services.back().container.reset();
   testing::ExpectBlocks(RunOne("P23", world, SharedSpec()), "it is set in /srv/search/");
