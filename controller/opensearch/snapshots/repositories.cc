@@ -7,6 +7,7 @@
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 
 namespace drover::opensearch {
 namespace {
@@ -146,7 +147,7 @@ StatusOr<std::vector<std::string>> AdaptRestoredRepositories(ClusterApi& api, bo
       const Status registered = api.RegisterRepository(wanted);
       DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView now, api.GetRepository(one.name));
       sentences.push_back(
-          now.settings.contains("readonly") && now.settings.at("readonly") == "true"
+          rollout::IsReadOnly(now)
               ? name +
                     " is read-only here; once the original cluster is gone, register it again "
                     "without \"readonly\""

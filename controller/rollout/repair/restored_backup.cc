@@ -2,6 +2,7 @@
 
 #include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
@@ -48,8 +49,7 @@ void CompareWithBackup(Engine& e, const World& world,
     same.emplace_back("documents");
   }
   for (const RepositoryView& one : world.contents.repositories) {
-    const auto read_only = one.settings.find("readonly");
-    if (backup->is_copy && (read_only == one.settings.end() || read_only->second != "true"))
+    if (backup->is_copy && !IsReadOnly(one))
       e.r().stack.problems.push_back(
           {"this copy and the original can both write to repository " + one.name +
            ". Unregister it here, which deletes no snapshot: DELETE /_snapshot/" +

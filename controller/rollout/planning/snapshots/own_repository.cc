@@ -78,9 +78,8 @@ std::vector<RepositoryView> WritableRepositories(const StatusOr<std::vector<Repo
     const auto is_parent = [&one](const RepositoryView& other) {
       return IsOwnRepository(one, other.name);
     };
-    const auto readonly = one.settings.find("readonly");
     if ((one.type == "fs" || one.type == "s3") && std::ranges::none_of(*all, is_parent) &&
-        (readonly == one.settings.end() || readonly->second != "true"))
+        !IsReadOnly(one))
       found.emplace_back().name = one.name;
   }
   std::ranges::sort(found, {}, &RepositoryView::name);
@@ -97,6 +96,11 @@ std::vector<std::string> NotVerifiedBy(const std::vector<NodeView>& nodes,
   }
   std::sort(missing.begin(), missing.end());
   return missing;
+}
+
+bool IsReadOnly(const RepositoryView& repository) {
+  const auto setting = repository.settings.find("readonly");
+  return setting != repository.settings.end() && setting->second == "true";
 }
 
 }  // namespace drover::rollout

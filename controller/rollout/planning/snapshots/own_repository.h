@@ -47,6 +47,8 @@ std::vector<RepositoryView> WritableRepositories(const StatusOr<std::vector<Repo
 std::vector<std::string> NotVerifiedBy(const std::vector<NodeView>& nodes,
                                        const RepositoryView& repository);
 
+bool IsReadOnly(const RepositoryView& repository);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_SNAPSHOTS_OWN_REPOSITORY_H_
