@@ -230,7 +230,7 @@ class OverviewTest(PageTest):
         self.go("rollout/4e70b2a9")
         for text in ("Search was up again on 2.17.1", "no write was lost", "drover-4e70b2a9-failed on h5"):
             self.browser.see(text, ".standing")
-        self.assertEqual(1, self.browser.text().count("exited at startup"))
+        self.assertEqual(1, self.browser.text().count("has exited with code 3"))
         self.browser.see("tickets-1 on 2.19.1 failed")
         self.assertNotRegex(self.browser.text(), "rollback now|Show more of the log")
         rollout = next(one for one in self.world.data["rollouts"] if one["id"] == "4e70b2a9")
