@@ -201,7 +201,7 @@ function put(id, name, action) {
 
 /** The commands that continue and roll back, as the CLI prints them. @param {Api.Action[]} steps */
 export const nextSteps = (steps) =>
-  steps.map((step) => command(step.command, step.cost ? `It ${step.cost}.` : step.text));
+  steps.map((step) => command(step.command, step.cost ? `This command ${step.cost}:` : step.text));
 
 /** What is typed, as the page has no button for it; and that one's role is not enough for the rest. @param {Api.Action[]} actions */
 export function commands(actions) {

@@ -9,7 +9,6 @@
 #include "agent/compose/containers/dashboards_log.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/host_reporter.h"
-#include "agent/compose/inspection/taken_ports.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/image_store.h"
@@ -94,19 +93,6 @@ void FillRun(const health::NodeRun& run, v1::NodeRun* to) {
   to->set_disk_full(run.disk_full);
 }
 
-// The Engine's error names the port, but not what has it.
-std::string WithPortHolder(Engine* engine, const ContainerDetail& container,
-                           const ProjectView& view, const std::string& service,
-                           const std::string& cause) {
-  if (container.error.empty() || container.pid != 0 || !view.services.contains(service))
-    return cause;
-  const auto taken = FindTakenPorts(engine, view.services.at(service)->services.at(service).ports);
-  if (taken.empty()) return cause;
-  const auto& [port, holder] = *taken.begin();
-  return (holder.empty() ? "another program" : "the container " + holder) + " has port " +
-         std::to_string(port) + " (" + cause + ")";
-}
-
 }  // namespace
 
 v1::Project HostReporter::ReportProject(const HostScan& scan, const ProjectPlace& place) {
@@ -178,13 +164,10 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
     if (service->image_id() != detail->image_id)
       service->mutable_container()->set_image_id(LocalImageId(engine, *detail));
     if (LooksLikeNode(*detail)) {
-      health::NodeRun run = runs->Read(*detail, fresh);
-      run.root_cause = WithPortHolder(engine, *detail, view, name, run.root_cause);
-      FillRun(run, service->mutable_container()->mutable_run());
+      FillRun(runs->Read(*detail, fresh), service->mutable_container()->mutable_run());
     } else if (health::IsDashboardsImage(detail->image)) {
-      health::DashboardsRun run = runs->dashboards().Read(*detail);
-      run.message = WithPortHolder(engine, *detail, view, name, run.message);
-      FillDashboardsRun(run, service->mutable_container()->mutable_dashboards());
+      FillDashboardsRun(runs->dashboards().Read(*detail),
+                        service->mutable_container()->mutable_dashboards());
     }
   }
   return project;
