@@ -122,9 +122,12 @@ TEST(AwaitHealth, DoesNotWaitForWhatNoTimeMends) {
   EXPECT_EQ(health.status().code(), StatusCode::kUnauthenticated);
 }
 
-TEST(ExplainAllocation, PrefersAPrimary) {
-  HttpServer server([](const SeenRequest& seen) {
+TEST(ExplainAllocation, PrefersAPrimaryIfTheClusterIsRed) {
+  std::atomic<bool> is_red = true;
+  HttpServer server([&is_red](const SeenRequest& seen) {
     if (seen.target == "/") return Root("os-1");
+    if (seen.target.starts_with("/_cluster/health"))
+      return Reply{200, is_red ? R"({"status":"red"})" : R"({"status":"yellow"})"};
     if (seen.target.starts_with("/_cluster/state")) {
       return Reply{200, R"({"routing_table":{"indices":{
         "a":{"shards":{"0":[{"state":"STARTED","primary":true},{"state":"UNASSIGNED"}]}},
@@ -137,6 +140,8 @@ TEST(ExplainAllocation, PrefersAPrimary) {
   ASSERT_TRUE(why.ok()) << why.status();
   EXPECT_EQ(why->index, "b");
   EXPECT_TRUE(why->primary);
+  is_red = false;
+  EXPECT_EQ(ApiOf(SpecOf({server.url()}))->ExplainAllocation().value().index, "a");
 }
 
 }  // namespace
