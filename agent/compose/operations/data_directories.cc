@@ -100,7 +100,7 @@ Status CheckDataIsMounted(const std::string& state_dir, Engine* engine,
     return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
                      "The container " + container.name + " would start without its data: " + path +
                          " is empty or unreadable now. Make the Compose file mount the previous "
-                         "volume there; if that was removed, drover leftovers lists the backups");
+                         "volume there; if that was removed, list the backups: drover leftovers");
   }
   return OkStatus();
 }
