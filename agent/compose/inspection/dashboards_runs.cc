@@ -7,7 +7,7 @@
 #include "agent/compose/containers/dashboards_probe.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/node_runs.h"
-#include "agent/compose/project/outcome.h"
+#include "agent/compose/inspection/taken_ports.h"
 #include "agent/docker/listening_ports.h"
 
 namespace drover::agent {
@@ -43,7 +43,7 @@ health::DashboardsRun DashboardsRuns::Ask(const ContainerDetail& container) {
   const std::optional<int> exit_code = ReadLastExit(engine_, container).code;
   const bool runs = container.state == "running";
   if (!runs && !container.error.empty())
-    return {.message = ShowableLine(container.error), .last_exit_code = exit_code};
+    return {.message = DescribeStartError(engine_, container), .last_exit_code = exit_code};
   // It was stopped on purpose, so its log explains nothing.
   if (!runs && (exit_code.value_or(0) == 0 || exit_code >= 128))
     return {.last_exit_code = exit_code};

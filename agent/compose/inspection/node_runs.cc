@@ -11,6 +11,7 @@
 #include "agent/compose/containers/container_variable.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/temporary_container.h"
+#include "agent/compose/inspection/taken_ports.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/listening_ports.h"
 #include "common/health/node_log.h"
@@ -291,6 +292,8 @@ health::NodeRun NodeRuns::Update(const ContainerDetail& container, bool fresh) {
 health::NodeRun NodeRuns::Read(const ContainerDetail& container, bool fresh) {
   health::NodeRun run = Update(container, fresh);
   run.disk_full = IsDataDiskFull(container);
+  if (!HasProcess(container) && !container.error.empty())
+    run.root_cause = DescribeStartError(parts_.engine, container);
   return run;
 }
 

@@ -2,10 +2,12 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <re2/re2.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <algorithm>
 #include <cerrno>
+#include "agent/compose/project/outcome.h"
 
 namespace drover::agent {
 namespace {
@@ -29,6 +31,19 @@ bool HasListener(const ContainerPort& port) {
       errno == EADDRINUSE;
   ::close(descriptor);
   return is_taken;
+}
+
+// See PortField.
+std::vector<ContainerPort> FixedPorts(const ContainerFields& fields) {
+  std::vector<ContainerPort> ports;
+  for (const auto& [path, value] : fields) {
+    ContainerPort port;
+    if (path.size() == 3 && path[1] == "PortBindings" &&
+        RE2::FullMatch(path[2], R"((?:(.+):)?(\d+):(\d+)/tcp)", &port.host_ip, &port.host_port,
+                       &port.container_port))
+      ports.push_back(port);
+  }
+  return ports;
 }
 
 }  // namespace
@@ -55,6 +70,15 @@ std::map<uint32_t, std::string> FindTakenPorts(Engine* engine,
     }
   }
   return taken;
+}
+
+std::string DescribeStartError(Engine* engine, const ContainerDetail& container) {
+  const std::map<uint32_t, std::string> taken =
+      FindTakenPorts(engine, FixedPorts(container.fields));
+  if (taken.empty()) return ShowableLine(container.error);
+  const auto& [port, holder] = *taken.begin();
+  return ShowableLine((holder.empty() ? "another program" : "the container " + holder) +
+                      " has port " + std::to_string(port) + "; " + container.error);
 }
 
 }  // namespace drover::agent

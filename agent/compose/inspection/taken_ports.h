@@ -14,6 +14,9 @@ namespace drover::agent {
 std::map<uint32_t, std::string> FindTakenPorts(Engine* engine,
                                                const std::vector<ContainerPort>& wanted);
 
+// Why the Engine could not start the container. Its own error does not say what has a port.
+std::string DescribeStartError(Engine* engine, const ContainerDetail& container);
+
 }  // namespace drover::agent
 
 #endif  // DROVER_AGENT_COMPOSE_INSPECTION_TAKEN_PORTS_H_
