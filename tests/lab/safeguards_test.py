@@ -150,7 +150,7 @@ class LongReturnTest(SafeguardCase):
         self.call("PUT", "/later/_doc/1?refresh", {})
         before = self.snapshot()
         self.expect(self.drover("rollback", ".", "--plan"), 0, "loses 2 operations")
-        self.expect(self.resume(), 0, "To go back")
+        self.expect(self.resume(), PAUSED, "which is not in the plan", "To go back")
         self.assertEqual(self.snapshot(), before)
         self.assert_cluster(NEW)
         self.assertEqual(self.call("GET", "/later/_count")["count"], 1)
