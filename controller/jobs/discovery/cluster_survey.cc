@@ -27,11 +27,22 @@ struct Tried {
   std::vector<std::array<std::string, 2>> places;  // each with HTTP and with HTTPS
   EndpointView best;
   Access access = Access::kSilent;
+  int relevance = 0;
 };
+
+// The error with the wrong scheme would hide that of the right one.
+int RelevanceOf(const NodeContainer& node, const EndpointView& answer) {
+  if (answer.error.empty()) return 2;
+  return rollout::IsTlsEndpoint(answer.url) == (GuessScheme(node) == "https") ? 1 : 0;
+}
 
 void Keep(const EndpointView& answer, Tried* tried) {
   const Access access = AccessOf(*tried->node, answer);
-  if (!tried->best.url.empty() && access <= tried->access) return;
+  const int relevance = RelevanceOf(*tried->node, answer);
+  if (!tried->best.url.empty() &&
+      std::pair(access, relevance) <= std::pair(tried->access, tried->relevance))
+    return;
+  tried->relevance = relevance;
   tried->best = answer;
   tried->access = access;
   if (access == Access::kSilent && answer.error.empty()) {
