@@ -24,10 +24,10 @@ std::string Versions(const std::vector<rollout::NodeView>& nodes) {
   return Joined({versions.begin(), versions.end()}, ", ");
 }
 
-void SetProblem(const Status& status, rollout::AccessFault fault, Look* look) {
+void SetProblem(const Status& status, Look* look) {
   look->set_problem(Message(status));
   look->set_problem_cause(rollout::CauseOf(status));
-  look->set_access_fault(FaultToProto(fault));
+  look->set_access_fault(FaultToProto(rollout::FaultOf(status)));
 }
 
 rollout::World ReportedWorld(const Parts& parts, const rollout::ClusterSpec& spec,
@@ -84,11 +84,11 @@ void InspectMembers(const Parts& parts, const rollout::ClusterSpec& spec, Millis
 }
 
 // In a copy, because the hosts' reports must stay if an agent does not answer in time.
-rollout::AccessFault FaultByLogs(const Parts& parts, const rollout::ClusterSpec& spec,
-                                 rollout::World world) {
+bool LogsShowLostQuorum(const Parts& parts, const rollout::ClusterSpec& spec,
+                        rollout::World world) {
   InspectMembers(parts, spec, kInspectTimeout, /*reads_logs=*/true, &world);
   rollout::FindLostQuorumInLogs(spec, &world);
-  return world.cluster_fault;
+  return world.cluster_fault == rollout::AccessFault::kNoManager;
 }
 
 std::string NodeNameOf(const rollout::Match& match) {
@@ -198,20 +198,22 @@ Look ReadClusterStatus(const Parts& parts, const rollout::ClusterSpec& spec, Dep
                        const std::function<void(const ClusterAnswers&)>& progress) {
   ClusterAnswers answers;
   const auto api = parts.cluster_api(spec);
-  const Status status =
-      api.ok() ? ReadAnswers(**api, spec, depth, progress, &answers) : api.status();
+  Status status = api.ok() ? ReadAnswers(**api, spec, depth, progress, &answers) : api.status();
   if (!status.ok()) answers = {};
   rollout::World world = ReportedWorld(parts, spec, answers);
   world.cluster_fault = rollout::FaultOf(status);
   if (world.cluster_fault == rollout::AccessFault::kOverloaded)
     world.cluster_error = rollout::CauseOf(status);
-  if (!spec.service && rollout::MayAwaitElection(world))
-    world.cluster_fault = FaultByLogs(parts, spec, world);
+  if (!spec.service && rollout::MayAwaitElection(world) && LogsShowLostQuorum(parts, spec, world)) {
+    world.cluster_fault = rollout::AccessFault::kNoManager;
+    status = rollout::WithFault(Unavailable("its nodes log that they have no quorum"),
+                                world.cluster_fault);
+  }
   if (NeedsInspection(spec, world, depth))
     InspectMembers(parts, spec, depth == Depth::kMembers ? kInspectTimeout : kInspectTimeoutOfLists,
                    /*reads_logs=*/false, &world);
   Look look = DescribeStatus(spec, world, depth, answers.write_blocks);
-  if (!status.ok()) SetProblem(status, world.cluster_fault, &look);
+  if (!status.ok()) SetProblem(status, &look);
   return look;
 }
 

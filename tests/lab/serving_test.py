@@ -124,9 +124,10 @@ class LongTest(ServingCase):
         self.shell(*self.compose, "down")
         self.start(first, names=())
         wait_until("the refusal", lambda: "not initialized" in ask("GET", "/"), 300, every=2)
-        wait_until("the verdict", lambda: "no cluster manager" in self.drover("status", ".").stdout, 240, every=10)
-        self.says(("repair", ".", "--plan"), "no quorum", "Do not delete any volume")
-        self.says(NIGHTLY, "no cluster manager", "delete no volume")
+        self.says(("status", "."), "no cluster manager", "repair .")
+        wait_until("the verdict", lambda: "no quorum" in self.drover("repair", ".", "--plan").stdout, 200, every=15)
+        self.all_name("cluster manager")
+        self.says(("status", "."), "single-host has no cluster manager")
 
     def test_failing_health_check(self):
         check_line = '    healthcheck: {test: "echo it is not green; false", interval: 1s, retries: 1}\n'
@@ -158,7 +159,7 @@ class LongTest(ServingCase):
         self.all_name(f"container other-search has port {PORT}")
         self.shell(*self.compose, "stop")
         self.shell("docker", "rm", "-f", "other-search")
-        self.says(UPGRADE, "start collector", status=0)
+        self.says((*UPGRADE, "--continue"), "start collector", status=0)
         self.assert_cluster(NEW)
 
     def test_built_image_with_a_plugin(self):

@@ -79,7 +79,10 @@ bool MayAwaitElection(const World& world) {
 }
 
 void FindLostQuorumInLogs(const ClusterSpec& spec, World* world) {
-  if (!MayAwaitElection(*world) || !LogsShowNoManager(spec, *world)) return;
+  // Before its first answer, Drover may not even know that the cluster uses TLS.
+  if (world->cluster_error.empty() || world->cluster_fault >= AccessFault::kNoManager ||
+      !LogsShowNoManager(spec, *world))
+    return;
   world->cluster_fault = AccessFault::kNoManager;
   world->cluster_error.insert(0, "the nodes log that they have no cluster manager; ");
 }
