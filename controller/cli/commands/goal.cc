@@ -84,13 +84,18 @@ class RouteFollower {
 
   // Later steps depend on what the first one finds.
   Exit ShowStep() {
-    if (route_.step() == v1::ROUTE_STEP_PLAN || route_.step() == v1::ROUTE_STEP_DECISION ||
-        route_.step() == v1::ROUTE_STEP_NONE)
-      return TakeStep();
-    // A script expects a plan.
-    if (session_.options().format != Format::kTable) return command_.plan(nullptr, is_first_);
+    const v1::RouteStep step = route_.step();
+    if (step == v1::ROUTE_STEP_PLAN) return TakeStep();
+    // A rollback has a plan, or says why not, unless a rollout is at work.
+    if (IsRollback() && step != v1::ROUTE_STEP_PAUSE && step != v1::ROUTE_STEP_ATTACH)
+      return command_.plan(nullptr, is_first_);
+    if (step == v1::ROUTE_STEP_DECISION || step == v1::ROUTE_STEP_NONE) return TakeStep();
     SayText();
-    session_.Say(kDryRunEnding);
+    // A script expects a plan.
+    if (!session_.is_table()) return command_.plan(nullptr, is_first_);
+    session_.Say(
+        "nothing was changed, and no check has run; without --dry-run, the command continues from "
+        "there");
     return Exit::kOk;
   }
 

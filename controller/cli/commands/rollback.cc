@@ -25,7 +25,10 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
              "Drover aborts the rollout and starts the nodes that it stopped with the old "
              "image. ") +
       "No data is lost.");
-  if (args.plan_only) return Exit::kOk;
+  if (args.plan_only) {
+    session.Say(kDryRunEnding);
+    return session.Show(rollout, {});
+  }
   if (!session.Confirm("\nabort rollout " + rollout.id() + " now?", args.yes)) return Exit::kError;
   v1::AbortRolloutRequest request;
   request.set_id(rollout.id());
@@ -75,7 +78,7 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   args.id = "/";  // matches nothing; to release 8d5fa22, an empty ID is a prefix of every ID
   args.cluster = cluster;
   // With a tier, the owner has chosen the step.
-  if (given.plan_only || given.tier > 0) return RollBack(session, args);
+  if (given.tier > 0) return RollBack(session, args);
   GoalCommand command;
   command.request.mutable_goal()->set_cluster(cluster);
   command.request.mutable_goal()->set_kind(v1::ROLLOUT_KIND_ROLLBACK);
@@ -87,6 +90,7 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   PlanArgs common;
   common.cluster = cluster;
   common.yes = given.yes;
+  common.dry_run = given.plan_only;
   common.detach = given.detach;
   common.may_continue = given.may_continue;
   return ReachGoal(session, common, command);
@@ -142,7 +146,9 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
       session.Show(response.plan(), local::PlanLines(response.plan(), session.OutView()));
   if (exit != Exit::kOk) return exit;
   if (IsBlocked(response.plan())) return Exit::kRefused;
-  session.Say("nothing was changed; start it with: drover apply " + response.plan().id());
+  session.Say(session.options().verbose
+                  ? "nothing was changed; start it with: drover apply " + response.plan().id()
+                  : kDryRunEnding);
   return Exit::kOk;
 }
 
@@ -154,8 +160,7 @@ void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
         ->type_name("N");
   }
   AddWaive(sub, args.waive);
-  sub->add_flag("--dry-run,--plan", args.plan_only,
-                "Only print the plan; start it later with drover apply");
+  sub->add_flag("--dry-run,--plan", args.plan_only, "Show the plan, and change nothing");
   if (!args.revert) AddAdminCertificateOptions(sub, args.admin);
   sub->add_flag("-y,--yes", args.yes, "Do not ask for confirmation");
   sub->add_flag("--detach", args.detach, "Start the rollout without watching it");
