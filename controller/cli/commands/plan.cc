@@ -290,6 +290,7 @@ Exit MakePlan(Session& session, const PlanArgs& given) {
 
 Exit Detach(Session& session, const v1::Rollout& rollout) {
   const Exit exit = session.Show(rollout, {Line("rollout " + Sanitize(rollout.id()) + " started")});
+  session.NameByCluster(rollout);
   session.Say("follow it with: drover rollout watch " + rollout.id());
   return exit;
 }

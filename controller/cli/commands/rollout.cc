@@ -75,6 +75,7 @@ Exit ShowOne(Session& session, const RolloutArgs& args) {
     if (const auto exit = ShowCampaign(session, args.id)) return *exit;
   }
   if (!status.ok()) return session.Fail(status);
+  if (!HasEnded(rollout.state())) session.NameByCluster(rollout);
   Lines lines;
   if (session.is_table() && (rollout.state() == v1::ROLLOUT_STATE_PAUSED ||
                              rollout.state() == v1::ROLLOUT_STATE_FAILED)) {
@@ -143,6 +144,7 @@ Exit Control(Session& session, const RolloutArgs& args, v1::CampaignRequest what
     line.Add("; it pauses at the next safe step");
   const Exit exit = session.Show(rollout, {line});
   if (!HasEnded(rollout.state())) {
+    session.NameByCluster(rollout);
     session.Say("follow it with: drover rollout watch " + rollout.id());
   }
   return exit;
