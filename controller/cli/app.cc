@@ -136,7 +136,9 @@ std::string UnknownOption(const ArgParser& app, const ArgParser& at) {
   for (const std::string& word : app.Unused()) {
     if (word.size() < 2 || word[0] != '-') continue;
     const std::string option = word.substr(0, word.find('='));
-    const std::string nearest = Nearest(option, known);
+    if (option == "--to" && at.get_name() == "rollback")
+      return "a rollback takes no version: it returns to the one before the upgrade";
+    const std::string nearest = Nearest(option == "--plan" ? "--dry-run" : option, known);
     return "unknown option `" + option + "`" +
            (nearest.empty() ? "" : "; did you mean `" + nearest + "`?");
   }
@@ -146,6 +148,8 @@ std::string UnknownOption(const ArgParser& app, const ArgParser& at) {
 // For a word that is no command of the program itself, but that people expect to be one.
 std::string CommandMeantBy(const ArgParser& app, const std::string& word) {
   if (word == "update") return "upgrade";
+  if (word == "downgrade" || word == "undo") return "rollback";
+  if (word == "start") return "repair";
   if (word == "list" || word == "ls" || word == "show") return "status";
   for (const char* group : {"rollout", "cluster", "host"}) {
     if (app.get_subcommand(group)->get_subcommand(word) != nullptr) return group + (" " + word);
@@ -174,10 +178,11 @@ std::string Suggestion(ArgParser& app) {
   return UnknownOption(app, *at);
 }
 
-// Empty unless the command lacks the cluster that it requires.
+// Empty unless the command lacks the cluster that it requires, also in place of a rollout.
 std::string MissingCluster(const ArgParser& at, const std::string& command) {
   for (const ArgOption* option : at.Options()) {
-    if (option->IsPositional() && option->TypeName() == "CLUSTER" && option->count() == 0)
+    const bool takes_cluster = option->TypeName() == "CLUSTER" || option->TypeName() == "ROLLOUT";
+    if (option->IsPositional() && takes_cluster && option->count() == 0)
       return "name a cluster, or a project's directory on this host: " + command + " .";
   }
   return "";

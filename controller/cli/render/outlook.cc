@@ -179,7 +179,7 @@ void SortOutlooks(v1::CheckClustersResponse& response) {
 Lines RenderOutlooks(const v1::CheckClustersResponse& response, const OutlookTable& table,
                      const View& view) {
   if (response.clusters().empty()) {
-    return {Line("no clusters yet; start with: drover cluster discover -o cluster.yaml")};
+    return {Line("no clusters yet; start with: drover host add USER@HOST")};
   }
   std::vector<std::string> headers = {"CLUSTER", "VERSION", "TO " + table.to_version, "WHY"};
   if (table.plans) headers.insert(headers.end() - 1, "PLAN");
