@@ -144,9 +144,8 @@ Finding RunP24(const CheckInput& in) {
         "upgrade the agent there, or check with df and docker system df");
   }
   if (in_volume) {
-    return Warn(
-        "the volume backup goes into .drover-kept in the data directory, which only root can read",
-        "exclude .drover-kept from your own file backups");
+    return Pass(
+        "there is enough space; the volume backup goes into .drover-kept in the data directory");
   }
   return Pass(MakesCopies(in)
                   ? "every host has the new image or free space for twice the current one, and "

@@ -139,16 +139,21 @@ void AddBackupsInVolumes(Engine& e) {
   if (names.empty()) return;
   e.r().outcome.push_back(
       "the backup of " + Join(names) +
-      " is inside the data volume, in .drover-kept: removing the volume removes it too");
+      " is inside the data volume, in .drover-kept: removing the volume removes it too. Only root "
+      "can read it, so exclude .drover-kept from your own file backups");
 }
 
 void AddFilesToCommit(Engine& e) {
-  std::set<std::string> files;
+  std::map<std::string, std::set<std::string>> hosts_by_file;
   for (const PlannedMember& node : e.plan().members) {
-    if (!node.tracked_file.empty()) files.insert(node.tracked_file + " on " + node.host);
+    if (!node.tracked_file.empty()) hosts_by_file[node.tracked_file].insert(node.host);
   }
-  if (files.empty() || !e.plan().EditsFiles()) return;
-  e.r().outcome.push_back("commit " + Join({files.begin(), files.end()}) +
+  if (hosts_by_file.empty() || !e.plan().EditsFiles()) return;
+  std::vector<std::string> files;
+  files.reserve(hosts_by_file.size());
+  for (const auto& [file, hosts] : hosts_by_file)
+    files.push_back(file + " on " + Join({hosts.begin(), hosts.end()}));
+  e.r().outcome.push_back("commit " + Join(files) +
                           ": otherwise Git may bring back the previous image");
 }
 

@@ -67,7 +67,7 @@ TEST(P24Test, CountsWhatCannotBeLinkedOnTheDiskThatGetsIt) {
   backup = {.copied_bytes = 300 << 20, .directory = "/mnt/data", .free_bytes = 350 << 20};
   ExpectBlocks(ToTheNextMajor(world), "350 MB at /mnt/data, but the volume backups need 364 MB");
   backup->free_bytes = kGiga;
-  testing::ExpectWarns(ToTheNextMajor(world), ".drover-kept");
+  testing::ExpectPasses(ToTheNextMajor(world), ".drover-kept");
   backup->directory = "/var/lib/drover-agent/files/copies";
   ExpectPasses(ToTheNextMajor(world), "free space for the volume backups");
 }
