@@ -100,9 +100,7 @@ Finding RunP16(const CheckInput& in) {
       (!in.request.adopt || in.matches.size() == 1)) {
     if (in.request.accept_downtime) return Warn(evidence, "a replica needs a second node");
     return Block(evidence,
-                 "this is a single-node cluster; accept the downtime: drover " +
-                     std::string(in.request.kind == Kind::kRestart ? "restart " : "upgrade ") +
-                     in.spec.name + " … --accept-downtime");
+                 "this is a single-node cluster; to accept the downtime, add --accept-downtime");
   }
   return BlockOfGaps(in, gaps);
 }

@@ -21,9 +21,7 @@ Finding CheckSoleManager(const CheckInput& in, const std::string& name) {
   if (in.request.accept_downtime)
     return Warn(evidence, "three cluster-manager nodes would avoid this downtime");
   return Block(evidence,
-               "accept the downtime: drover " +
-                   std::string(in.request.kind == Kind::kRestart ? "restart " : "upgrade ") +
-                   in.spec.name + " … --accept-downtime; or run three cluster-manager nodes");
+               "to accept the downtime, add --accept-downtime; or run three cluster-manager nodes");
 }
 
 // Of a node that was to vote from the cluster's first start on, and never did: the vote stays kept

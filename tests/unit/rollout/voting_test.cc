@@ -171,7 +171,7 @@ TEST(OneManager, BlocksUntilItsDowntimeIsAccepted) {
   const CheckResult blocked = RunOne("P5", WorldOf(1));
   EXPECT_EQ(blocked.verdict, Verdict::kBlock);
   EXPECT_THAT(blocked.evidence, HasSubstr("os-1 is the only cluster-manager node"));
-  EXPECT_THAT(blocked.remedy, HasSubstr("drover upgrade search-prod … --accept-downtime"));
+  EXPECT_THAT(blocked.remedy, HasSubstr("add --accept-downtime"));
   const CheckResult accepted = RunOne("P5", WorldOf(1), HealthySpec(), Accepting());
   EXPECT_EQ(accepted.verdict, Verdict::kWarn);
 }
@@ -185,7 +185,7 @@ TEST(OneManager, ARestartOfTheOthersNeedsNoDowntime) {
   request.members = {"os-1"};
   const CheckResult check = RunOne("P5", WorldOf(1), HealthySpec(), request);
   EXPECT_EQ(check.verdict, Verdict::kBlock);
-  EXPECT_THAT(check.remedy, HasSubstr("drover restart"));
+  EXPECT_THAT(check.remedy, HasSubstr("--accept-downtime"));
 }
 
 TEST(OneManager, ThePlanSaysWhoseDowntime) {
