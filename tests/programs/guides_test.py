@@ -37,6 +37,13 @@ class GuidesTest(unittest.TestCase):
             with self.subTest(page=page.name, command=shlex.join(words)):
                 self.assertEqual(complaint(words), "")
 
+    def test_commands_within_sentences_exist(self):
+        """These may lack arguments."""
+        for page in GUIDES:
+            for line in re.findall(r"`(?:sudo )?drover\s([a-z-][^`…]*)[`…]", page.read_text()):
+                with self.subTest(page=page.name, command=line):
+                    self.assertNotRegex(complaint(shlex.split(line)), "unknown (option|command)")
+
     def test_a_wrong_line_is_noticed(self):
         for line in ("upgrade . --too 2.19", "rollout undo search", "status search logs"):
             self.assertNotEqual(complaint(line.split()), "")
