@@ -32,8 +32,10 @@ struct Tried {
 
 // The error with the wrong scheme would hide that of the right one.
 int RelevanceOf(const NodeContainer& node, const EndpointView& answer) {
-  if (answer.error.empty()) return 2;
-  return rollout::IsTlsEndpoint(answer.url) == (GuessScheme(node) == "https") ? 1 : 0;
+  using rollout::AccessFault;
+  if (answer.error.empty() || answer.fault >= AccessFault::kNoManager) return 2;
+  const bool is_expected = rollout::IsTlsEndpoint(answer.url) == (GuessScheme(node) == "https");
+  return is_expected && answer.fault == AccessFault::kOther ? 1 : 0;
 }
 
 void Keep(const EndpointView& answer, Tried* tried) {

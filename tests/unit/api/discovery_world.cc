@@ -21,6 +21,7 @@ class DiscoveryWorld::Web final : public opensearch::UnusedClusterApi {
       views.back().url = url;
       if (found == world_.answers_.end()) {
         views.back().error = url + ": no connection: Connection refused";
+        views.back().fault = rollout::AccessFault::kNoConnection;
       } else if (!world_.user.empty() && spec_.auth.username != world_.user) {
         views.back() = {};
         views.back().url = url;
