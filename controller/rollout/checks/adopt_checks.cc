@@ -20,6 +20,13 @@ bool AnyAway(const CheckInput& in) {
   return std::any_of(in.matches.begin(), in.matches.end(), IsAway);
 }
 
+// P1: no more endpoints are silent than nodes are down.
+bool SilentEndpointsExplained(const CheckInput& in) {
+  const auto is_silent = [](const EndpointView& endpoint) { return !endpoint.error.empty(); };
+  return std::ranges::count_if(in.world.cluster.endpoints, is_silent) <=
+         std::ranges::count_if(in.matches, IsAway);
+}
+
 // P4: a member that is down has no node, and there are two versions; anything else stands.
 bool MembersExplained(const CheckInput& in) {
   const SnapshotOrigin& origin = *in.world.adoptable->origin;
@@ -93,6 +100,8 @@ World WithSettingsBefore(const World& world,
 }
 
 Finding Soften(const CheckInput& in, const std::string& id, Finding finding) {
+  if (id == "P1" && finding.verdict == Verdict::kWarn && SilentEndpointsExplained(in))
+    return Explained(finding);
   if (finding.verdict != Verdict::kBlock) return finding;
   // A node that is down may hold the red shards. It is started first, and no other node stops
   // while they are red.
