@@ -110,6 +110,8 @@ class Running:
         """The output of `docker inspect` for one container of each service."""
         ids = hosts.docker(self.host, "ps", "-aq").split()
         found = json.loads(hosts.docker(self.host, "inspect", *ids)) if ids else []
+        # Such a container never runs, and keeps a built image for the rollback.
+        found = [c for c in found if "drover.backup" not in c["Config"]["Labels"]]
         return {c["Config"]["Labels"].get("com.docker.compose.service", c["Name"]): c for c in sorted(found, key=lambda c: c["Name"])}
 
     def has_data_on_volumes(self) -> bool:
