@@ -214,13 +214,13 @@ bool AskWhyExhausted(RestClient& client, ClusterObservation& cluster,
   return true;
 }
 
-// The explanation of an unassigned primary; no value if there is none, or it cannot be read.
 // Much cheaper than the routing table.
 bool MayBeRed(RestClient& client) {
   const StatusOr<json> health = AskJson(client, {.path = "/_cluster/health?filter_path=status"});
   return !health.ok() || Text(At(*health, {"status"})) == "red";
 }
 
+// The explanation of an unassigned primary; no value if there is none, or it cannot be read.
 std::optional<json> ExplainAnyPrimary(RestClient& client) {
   const StatusOr<json> state = AskJson(
       client,
