@@ -9,6 +9,7 @@
 #include "controller/cli/completion.h"
 #include "controller/cli/examples.h"
 #include "controller/cli/help.h"
+#include "controller/cli/local/default_mode.h"
 #include "controller/cli/local/local.h"
 #include "controller/cli/local/supervisor.h"
 #include "controller/cli/session.h"
@@ -254,7 +255,8 @@ Exit CompleteWords(std::vector<std::string> words, Environment& env) {
     if (words[i] == "--context") options.context = words[i + 1];
   }
   // Completion starts nothing: it finds names only while the local controller runs.
-  if (std::find(words.begin(), words.end(), "--local") != words.end()) {
+  if (std::find(words.begin(), words.end(), "--local") != words.end() ||
+      local::IsSingleHost(env, options)) {
     options.address = "unix://" + local::StateOf(env).Socket();
   }
   const NameSource names = [&](const std::string& type, const std::vector<std::string>& before) {

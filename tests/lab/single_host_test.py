@@ -95,10 +95,10 @@ class SingleHostCase(unittest.TestCase):
         return subprocess.Popen(command, env=hosts.environment(HOST) | self.variables, cwd=self.directory, text=True, **streams)
 
     def type_hint(self, output, pattern, *more):
-        """Types a printed command in a shell without the test's variables; with --local, in another directory."""
+        """Types a printed command in a shell without the test's variables; without a path, in another directory."""
         hint = re.search(rf"DROVER_LOCAL_DIR=\S+ \S+ (--local )?{pattern}", output)
         self.assertTrue(hint, output)
-        return terminal.paste(HOST, " ".join([hint[0], *more]), Path("/") if hint[1] else self.directory)
+        return terminal.paste(HOST, " ".join([hint[0], *more]), self.directory if "." in hint[0].split() else Path("/"))
 
     def containers(self):
         ids = hosts.docker(HOST, "ps", "-aq", "--filter", "label=com.docker.compose.project=single-host").split()

@@ -130,8 +130,18 @@ class SingleHostTest(unittest.TestCase):
             self.assertEqual(len(set(pool.map(lambda _: self.host()["id"], range(4)))), 1)
         self.assertEqual(self.state.stat().st_mode & 0o777, 0o700)
         self.assertEqual((self.state / "supervisor.log").read_text().count("started"), 2)
-        hint = f"sudo DROVER_LOCAL_DIR={self.state} {BIN}/drover --local plan NAME"
-        self.expect(["--local", "rollout", "ls"], 0, hint, SUDO_USER="-")
+        program = f"sudo DROVER_LOCAL_DIR={self.state} {BIN}/drover"
+        self.expect(["rollout", "ls"], 0, f"{program} plan NAME", SUDO_USER="-")
+        self.expect(["--local", "rollout", "ls"], 0, f"{program} --local plan NAME", SUDO_USER="-", DROVER_ADDRESS=f"unix://{self.home}/no")
+
+    def test_the_mode_is_implied_only_where_no_controller_can_be_meant(self):
+        self.expect(["host", "ls"], 1, "/run/drover/control.sock")
+        self.use_state()
+        self.expect(["host", "ls"], 1, "fleet.sock", DROVER_ADDRESS=f"unix://{self.home}/fleet.sock")
+        self.expect(["host", "ls"], 0, "localhost")
+        (self.home / "fleet").mkdir()
+        (self.home / "fleet/identity.json").write_text("{}")
+        self.expect(["host", "ls"], 1, "/run/drover/control.sock")
 
     def test_killed_programs_come_back_and_a_new_supervisor_adopts_the_running_ones(self):
         self.use_state()

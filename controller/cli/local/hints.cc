@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/words.h"
+#include "controller/cli/local/default_mode.h"
 
 namespace drover::cli::local {
 namespace {
@@ -42,16 +43,19 @@ Hints::Hints(const Environment& env)
 }
 
 Hints::Hints(const Environment& env, const LocalState& state)
-    : prefix_(SudoIfUsed(env)), mode_option_("--local "), commands_(env.commands) {
+    : prefix_(SudoIfUsed(env)),
+      mode_option_(HasNoController(env) ? "" : "--local "),
+      commands_(env.commands) {
   Replace(std::string(kFleetAgentDirectory) + kBackupsDirectory,
           state.AgentDirectory() + kBackupsDirectory);
   if (state.directory != kLocalDirectory) {
     prefix_ += std::string(kLocalDirectoryVariable) + "=" + ShellWord(state.directory) + " ";
   }
   prefix_ += ProgramWord(env) + " ";
+  if (mode_option_.empty() && prefix_ != kProgramName) Replace(prefix_, prefix_);
   // There are no units. Any command starts the programs again, or says why they do not start.
-  Replace("systemctl status drover-agent", prefix_ + "--local status");
-  Replace("systemctl status drover-controller", prefix_ + "--local status");
+  Replace("systemctl status drover-agent", prefix_ + mode_option_ + "status");
+  Replace("systemctl status drover-controller", prefix_ + mode_option_ + "status");
 }
 
 void Hints::KeepPathCommand(const std::string& words, const std::string& instead_of) {

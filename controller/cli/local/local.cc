@@ -16,6 +16,7 @@
 #include "controller/cli/backup/restic.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/local/calls.h"
+#include "controller/cli/local/default_mode.h"
 #include "controller/cli/local/login.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/programs.h"
@@ -396,7 +397,7 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
   if (command.Path().empty() && !(options.cluster.empty() && options.cluster_file.empty())) {
     return plain.Fail("--cluster and --cluster-file need the path of a project, such as .");
   }
-  if (command.Path().empty() && !options.local) {
+  if (command.Path().empty() && !options.local && !IsSingleHost(env, options)) {
     if (const char* instead = command.needs().in_fleet)
       return plain.Fail(
           "this command needs the path of a project on this host, such as . In a fleet, run: " +

@@ -16,8 +16,8 @@ namespace drover::cli::local {
 // To be called once `app` has its commands.
 void AddOptions(ArgParser& app, GlobalOptions& options, const NeedsByCommand& needs);
 
-// Runs `run` in single-host mode if the parsed command line has --local, or a path in place of a
-// cluster name. Returns nothing if it is for a fleet.
+// Runs `run` in single-host mode if the parsed command line has --local or a path in place of a
+// cluster name, or if IsSingleHost. Returns nothing if it is for a fleet.
 std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, const ArgParser& app,
                                const NeedsByCommand& needs,
                                const std::vector<std::string>& arguments,

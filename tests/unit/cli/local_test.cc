@@ -38,6 +38,7 @@ class LocalPartsTest : public CliTest {
     env_.commands = {"rollout", "status"};
     env_.executable = "/opt/my drover/bin/drover";
     variables_["DROVER_AGENT_POLICY"] = Path("agent.yaml");
+    variables_["DROVER_ADDRESS"] = "unix://" + Path("fleet.sock");
   }
 
   Hints MakeHints(const std::string& state = kLocalDirectory) const { return {env_, {state}}; }
@@ -62,6 +63,16 @@ TEST_F(LocalPartsTest, HintsRepeatTheWayThatTheProgramWasRun) {
             "in /srv/state/agent/files/copies/a");
   const std::string prose = "user drover (401), drover statuses, my-drover status, drover ";
   EXPECT_EQ(hints.Rewrite(prose), prose);
+}
+
+TEST_F(LocalPartsTest, WithoutAControllerHintsNeedNoOption) {
+  variables_.erase("DROVER_ADDRESS");
+  EXPECT_EQ(MakeHints().Rewrite("see: drover status"), "see: drover status");
+  variables_["SUDO_USER"] = "ops";
+  env_.is_root = true;
+  const std::string typed = MakeHints().Rewrite("see: drover status");
+  EXPECT_EQ(typed, "see: sudo drover status");
+  EXPECT_EQ(MakeHints().Rewrite(typed), typed);
 }
 
 TEST_F(LocalPartsTest, AFullStopDoesNotChangeAPath) {
