@@ -179,12 +179,14 @@ std::string Suggestion(ArgParser& app) {
   return UnknownOption(app, *at);
 }
 
-// Empty unless the command lacks the cluster that it requires, also in place of a rollout.
-std::string MissingCluster(const ArgParser& at, const std::string& command) {
+// Empty unless the command lacks a positional argument.
+std::string MissingArgument(const ArgParser& at, const ParseStop& stop,
+                            const std::string& command) {
   for (const ArgOption* option : at.Options()) {
-    const bool takes_cluster = option->TypeName() == "CLUSTER" || option->TypeName() == "ROLLOUT";
-    if (option->IsPositional() && takes_cluster && option->count() == 0)
+    if (!option->IsPositional() || option->count() > 0) continue;
+    if (option->TypeName() == "CLUSTER" || option->TypeName() == "ROLLOUT")
       return "name a cluster, or a project's directory on this host: " + command + " .";
+    if (!stop.text.starts_with('-')) return option->TypeName() + " is missing";
   }
   return "";
 }
@@ -212,7 +214,7 @@ Exit ExplainParseError(ArgParser& app, const ParseStop& stop, bool wants_whole_h
       *env.err << (at == &app ? ShortHelp(command) : app.help());
       return Exit::kError;
     }
-    suggestion = MissingCluster(*at, command);
+    suggestion = MissingArgument(*at, stop, command);
   }
   *env.err << "error: " << (suggestion.empty() ? stop.text : suggestion) << "\n"
            << "see: " << command << " --help\n";

@@ -145,7 +145,9 @@ void AddStatus(ArgParser& app, Command& selected) {
   const auto args = std::make_shared<DismissArgs>();
   sub =
       app.add_subcommand("dismiss", "Accept a problem that status lists, such as a failed rollout");
-  sub->add_option("subject", args->subject, "The item, as drover status prints it")->required();
+  sub->add_option("subject", args->subject, "The item, as drover status prints it")
+      ->type_name("ITEM")
+      ->required();
   OnRun(sub, selected, args, &RunDismiss);
 }
 

@@ -41,6 +41,8 @@ TEST_F(WrongCommandTest, WhatIsWrongIsSaidBeforeYesIsAskedFor) {
       {{"upgrade", "search-prod", "--to", "3.8.0", "--via", "next"}, "'next' is not a version"},
       {{"restart", "search-prod", "--strategy", "full"},
        "--strategy full applies only to upgrades"},
+      {{"dismiss"}, "ITEM is missing"},
+      {{"leftovers", "remove"}, "HOST/PROJECT/SERVICE is missing"},
       {{"plan", "--to", "2.19.1"}, "a cluster name is required: drover plan CLUSTER"},
       {{"cluster", "check", "--to", "2.19.1"},
        "a cluster name is required: drover cluster check CLUSTER"},
