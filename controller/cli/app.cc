@@ -304,7 +304,13 @@ Exit Run(const std::vector<std::string>& arguments, Environment& env) {
   const std::unique_ptr<ArgParser> app = MakeApp(options, selected, env.version);
   if (!arguments.empty() && arguments.front() == "help")
     return PrintHelp(*app, {arguments.begin() + 1, arguments.end()}, env);
-  if (const auto stop = app->Parse(arguments)) return ExplainParseError(*app, *stop, false, env);
+  if (const auto stop = app->Parse(arguments)) {
+    if (std::ranges::count(app->Unused(), "help") == 0)
+      return ExplainParseError(*app, *stop, false, env);
+    std::vector<std::string> words = arguments;  // as in `drover host help add`
+    std::erase(words, "help");
+    return PrintHelp(*MakeApp(options, selected, env.version), words, env);
+  }
   for (const ArgParser* command : app->Subcommands()) env.commands.insert(command->get_name());
   Session offline(env, options, nullptr);
   const Status out_file = CheckOutFile(arguments);

@@ -67,6 +67,7 @@ TEST_F(ExamplesTest, TheShortHelpFitsAScreenAndNamesOnlyOptionsThatExist) {
     for (const char* syntax : {"Excludes:", "Needs:", "REQUIRED", ":{"})
       EXPECT_EQ(whole.find(syntax), std::string::npos) << command << " " << syntax;
   }
+  EXPECT_EQ(Run({"host", "help", "add"}).out, Run({"help", "host", "add"}).out);
   EXPECT_EQ(Run({"help"}).out, Run({"--help"}).out);
   EXPECT_THAT(Run({"help", "upgarde"}).err, ::testing::HasSubstr("did you mean `upgrade`?"));
   EXPECT_THAT(Run({"resume"}).err, ::testing::HasSubstr("did you mean `rollout resume`?"));
