@@ -85,6 +85,7 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan,
   if (status.ok()) {
     if (args.yes || session.options().verbose) session.Explain({Line()});
     if (args.detach) return Detach(session, response.rollout());
+    session.NameByCluster(response.rollout());
     const Exit exit = Watch(session, {.id = response.rollout().id()});
     // That is what was asked for; to `rollout watch` it is 6.
     return exit == Exit::kRolledBack ? Exit::kOk : exit;
