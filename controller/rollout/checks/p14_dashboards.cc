@@ -71,8 +71,8 @@ Finding RunP14(const CheckInput& in) {
   std::vector<Problem> faults;
   for (const DashboardsFault& fault : FindDashboardsFaults(in.spec, in.world)) {
     faults.push_back({fault.summary + (fault.cause.empty() ? "" : ": " + fault.cause),
-                      "fix that first, unless the upgrade is the fix: drover repair " +
-                          in.spec.name + " --dry-run says how"});
+                      "fix that first, unless the upgrade is the fix. To see how: drover repair " +
+                          in.spec.name + " --dry-run"});
   }
   if (!faults.empty()) return WarnOf(faults);
   return Pass("no Dashboards service is incompatible with " + to->ToString() +
