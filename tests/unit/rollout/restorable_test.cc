@@ -124,7 +124,7 @@ TEST(WayBackTest, ThePlanAndTheOutcomeSayWhatWouldRefuseTheRollback) {
   EXPECT_THAT(open.rollout().outcome, Not(Contains(HasSubstr("not possible"))));
 
   Harness closed = UpgradeOf(HealthyWorld());
-  const auto names_it = Contains(HasSubstr("has no cluster.initial_cluster_manager_nodes"));
+  const auto names_it = Contains(HasSubstr("cluster.initial_cluster_manager_nodes is not"));
   EXPECT_THAT(WaysBackAhead(*closed.rollout().plan), names_it);
   RunToEnd(closed);
   EXPECT_THAT(closed.rollout().outcome, names_it);

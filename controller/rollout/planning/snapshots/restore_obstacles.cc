@@ -60,10 +60,12 @@ Problem BootstrapProblem(const Plan& plan, const World& world) {
       untold.push_back(member.name);
   }
   if (untold.empty()) return OutdatedBootstrapList(plan, world);
-  return {"a new cluster would not form: " + Join(untold) +
-              " has no cluster.initial_cluster_manager_nodes in its environment",
-          "set it in the Compose files, with the names of all cluster managers, and take it "
-          "out again afterwards"};
+  return {
+      "a new cluster would not form: cluster.initial_cluster_manager_nodes is not in the "
+      "environment of " +
+          Join(untold),
+      "set it in the Compose files, with the names of all cluster managers, and take it "
+      "out again afterwards"};
 }
 
 Problem SecretProblem(const Plan& plan, const World& world) {
