@@ -1,4 +1,5 @@
 #include "agent/docker/container_fields.h"
+#include <re2/re2.h>
 #include <algorithm>
 #include <cctype>
 #include <nlohmann/json.hpp>
@@ -91,6 +92,18 @@ bool HasFixedPort(const ContainerFields& fields, const ContainerPort& port) {
     }
   }
   return false;
+}
+
+std::vector<ContainerPort> FixedPorts(const ContainerFields& fields) {
+  std::vector<ContainerPort> ports;
+  for (const auto& [path, value] : fields) {
+    ContainerPort port;
+    if (path.size() == 3 && path[1] == "PortBindings" &&
+        RE2::FullMatch(path[2], R"((?:(.+):)?(\d+):(\d+)/tcp)", &port.host_ip, &port.host_port,
+                       &port.container_port))
+      ports.push_back(port);
+  }
+  return ports;
 }
 
 }  // namespace drover::agent

@@ -4,6 +4,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <vector>
 #include "agent/docker/engine.h"
 
 namespace drover::agent {
@@ -16,6 +17,9 @@ void AddEndpointFields(const std::string& network, const nlohmann::json& endpoin
 
 // Whether the configuration asks for exactly that host port, on that address or on all.
 bool HasFixedPort(const ContainerFields& fields, const ContainerPort& port);
+
+// The TCP ports for which it asks for a fixed host port.
+std::vector<ContainerPort> FixedPorts(const ContainerFields& fields);
 
 }  // namespace drover::agent
 

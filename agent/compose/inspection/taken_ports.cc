@@ -2,12 +2,12 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
-#include <re2/re2.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <algorithm>
 #include <cerrno>
 #include "agent/compose/project/outcome.h"
+#include "agent/docker/container_fields.h"
 
 namespace drover::agent {
 namespace {
@@ -31,19 +31,6 @@ bool HasListener(const ContainerPort& port) {
       errno == EADDRINUSE;
   ::close(descriptor);
   return is_taken;
-}
-
-// See PortField.
-std::vector<ContainerPort> FixedPorts(const ContainerFields& fields) {
-  std::vector<ContainerPort> ports;
-  for (const auto& [path, value] : fields) {
-    ContainerPort port;
-    if (path.size() == 3 && path[1] == "PortBindings" &&
-        RE2::FullMatch(path[2], R"((?:(.+):)?(\d+):(\d+)/tcp)", &port.host_ip, &port.host_port,
-                       &port.container_port))
-      ports.push_back(port);
-  }
-  return ports;
 }
 
 }  // namespace
