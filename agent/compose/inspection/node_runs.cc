@@ -184,8 +184,7 @@ NodeRuns::Entry NodeRuns::NewEntry(const ContainerDetail& container, const Entry
     entry.exit_cause = before.exit_cause;
     entry.exit_is_read = before.exit_is_read;
   } else if (!entry.has_process && !entry.error.empty()) {
-    entry.exit_cause = ShowableLine(entry.error);
-    entry.exit_is_read = true;
+    entry.exit_is_read = true;  // the start failed, so the log is of an earlier run
   } else if (container.restart_count > 0 && !entry.run.started_before) {
     entry.exit_cause = before.exit_cause;  // a restart loop may be stopped before its next error
   }

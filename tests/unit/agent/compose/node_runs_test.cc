@@ -143,6 +143,14 @@ TEST_F(NodeRunsTest, AFailedStartHasTheEnginesError) {
   EXPECT_EQ(Read().root_cause, node().error);
 }
 
+TEST_F(NodeRunsTest, AFailedStartHidesTheKillBeforeIt) {
+  node().state = "exited";
+  node().exit_code = 137;
+  EXPECT_EQ(Read().last_exit_code, 137);
+  node().error = "port is already allocated";
+  EXPECT_EQ(Read().last_exit_code, 128);
+}
+
 TEST_F(NodeRunsTest, ASlowLogHoldsUpReportsOnceAndIsReadLater) {
   node().state = "exited";
   engine_.log = kFatalLog;
