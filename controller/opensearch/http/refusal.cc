@@ -85,4 +85,9 @@ rollout::AccessFault FaultOfRefusal(const std::string& reason) {
              : rollout::AccessFault::kOther;
 }
 
+std::string ExplainRefusal(const std::string& reason) {
+  if (reason.find("Security not initialized") == std::string::npos) return reason;
+  return reason + " (as it also does while the cluster has no cluster manager)";
+}
+
 }  // namespace drover::opensearch

@@ -14,6 +14,9 @@ std::string RemedyOfRefusal(const std::string& reason, const std::string& user);
 // `reason` is that of a 429 or 503.
 rollout::AccessFault FaultOfRefusal(const std::string& reason);
 
+// Such a reason, and what else it can mean.
+std::string ExplainRefusal(const std::string& reason);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_HTTP_REFUSAL_H_

@@ -407,9 +407,8 @@ RestClient::Judgement RestClient::JudgeAnswer(const RestRequest& request, size_t
                 "), which is not followed: write the node's own address under endpoints")};
   }
   if (request.repeatable && MeansAskAnother(answer.status)) {
-    std::string reason = "answered " + std::to_string(answer.status) + ": " + FailureReason(answer);
-    if (reason.find("Security not initialized") != std::string::npos)
-      reason += " (as it also does while the cluster has no cluster manager)";
+    const std::string reason =
+        "answered " + std::to_string(answer.status) + ": " + ExplainRefusal(FailureReason(answer));
     const Status failure =
         rollout::WithFault(Unavailable(url + " " + reason), FaultOfRefusal(reason));
     return {Verdict::kAskNext, failure, reason};
