@@ -42,6 +42,15 @@ TEST_F(FinishingTest, SaysNothingOfAPluginThatIsNotThere) {
   EXPECT_THAT(h.rollout().outcome, Not(Contains(HasSubstr("security"))));
 }
 
+TEST(TrackedFilesTest, AFileIsNamedOnceWithItsHosts) {
+  Plan plan = testing::HealthyPlan();
+  for (PlannedMember& node : plan.members) node.tracked_file = node.host == "h2" ? "" : "/srv/.env";
+  Harness h(plan);
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("commit /srv/.env on h1 and h3: otherwise")));
+}
+
 // What the new version has archived is gone: the outcome says so, with the name it has from now on.
 TEST(LostSettingsTest, AreNeverAsBefore) {
   Harness h(testing::MajorPlan(true), testing::OldMajorWorld());

@@ -29,6 +29,13 @@ TEST(P1Test, NoAnswerDoesNotMeanNotFormed) {
   ExpectBlocks(RunOne("P1", world), "(timed out)");
 }
 
+TEST(P1Test, ALostQuorumIsNotBlamedOnTheEndpoints) {
+  World world = HealthyWorld();
+  world.cluster_error = "answered 503: OpenSearch Security not initialized";
+  world.cluster_fault = AccessFault::kNoManager;
+  EXPECT_THAT(RunOne("P1", world).remedy, ::testing::HasSubstr("delete no volume"));
+}
+
 TEST(P1Test, ADeadEndpointWarns) {
   World world = HealthyWorld();
   world.cluster.endpoints[1].error = "connection refused";
