@@ -100,6 +100,9 @@ class Router {
       route.needs_continue = open_ != nullptr;
       return route;
     }
+    if (open_ == nullptr && std::ranges::all_of(failed, &NodeSituation::may_rejoin))
+      return {.step = RouteStep::kRepair,
+              .to_version = failed.front()->version.value_or(Version()).ToString()};
     if (!failed.empty()) {
       return Decide(failed.front()->name + " has failed on " + failed.front()->image +
                         ", so a repair does not start that image again.",

@@ -6,6 +6,7 @@
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/repair/diagnosis.h"
+#include "controller/rollout/returning/join_rules.h"
 #include "controller/rollout/rollback/choice.h"
 
 namespace drover::rollout {
@@ -35,6 +36,11 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
                  (service.container && KeepsCrashing(health, *service.container, world.at));
   node.has_failed = node.is_down && health.HasFault();
   node.is_stuck = !node.is_down && IsStuck(service, health, world);
+  const auto is_newer = [&](const NodeView& other) {
+    return ParseVersion(other.version) > node.version;
+  };
+  node.may_rejoin = node.version && std::ranges::any_of(world.cluster.nodes, is_newer) &&
+                    JoinRefusal(world.cluster, *node.version).empty();
   node.state = health.what;
   node.file_image = service.image;
   if (service.container) node.image = service.container->image;
