@@ -17,6 +17,7 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/current_nodes.h"
 #include "controller/rollout/rollback/planned_loss.h"
@@ -254,6 +255,11 @@ void Expect(const Rollout& undone, const History& history, Plan* plan) {
                                              : "no rollout of this cluster yet: a guess";
 }
 
+std::optional<Version> VersionOfTag(const std::string& image) {
+  const std::optional<VersionTag> tag = ParseVersionTag(image);
+  return tag ? std::optional(tag->version) : std::nullopt;
+}
+
 }  // namespace
 
 std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
@@ -263,13 +269,17 @@ std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
     if (plan.adopted && plan.adopted->images.contains(key)) return plan.adopted->images.at(key);
   }
   if (!plan.adopted && !plan.mixed_versions) return member.from_image;
+  const std::optional<Version> version = VersionOfTag(member.from_image);
+  // The owner has set a tag from before the upgrade's start, so that one cannot be the original.
+  const bool is_older = version && version < ParseVersion(plan.from_version) &&
+                        VersionOfTag(member.to_image) == ParseVersion(plan.Target());
+  if (is_older && plan.adopted && plan.adopted->images.contains(member.to_image))
+    return plan.adopted->images.at(member.to_image);
   // An adoption may replace the target of its upgrade by a newer patch.
-  const std::string tag = ParseImage(member.from_image).tag;
-  const std::optional<Version> version = ParseVersion(tag.substr(0, tag.find('-')));
   const bool upgraded =
       member.from_image == member.to_image ||
       (version > ParseVersion(plan.from_version) && version <= ParseVersion(plan.Target()));
-  return upgraded ? WithTag(member.from_image, plan.from_version) : member.from_image;
+  return upgraded || is_older ? WithTag(member.from_image, plan.from_version) : member.from_image;
 }
 
 std::vector<PlannedMember> ReturningMembers(const Rollout& upgrade, const World& world) {
