@@ -332,6 +332,13 @@ TEST(Regression, NoRollbackIsOfferedIfTheNodeHasJoinedOnTheOldVersion) {
     NodeCrashLoops host=1 at=1757)");
 }
 
+TEST(Regression, NoRollbackIsOfferedIfOnlyTheClusterShowsTheOldVersion) {
+  ExpectNoViolation(R"(seed=10100002908 managers=2 allocation_was_set creates_indexes hooks
+    LinkDown host=2 at=32801 lasts=82692
+    RestoredBackup at=11326
+    NodeHangs host=2)");
+}
+
 TEST(Regression, ARevertThatBeginsDuringAnElectionKeepsTheSettings) {
   ExpectNoViolation(R"(seed=7300011655 undo=1 revert pause_after_first allocation_was_set
     ElectionMoves at=496)");

@@ -371,6 +371,10 @@ void NoteWayBack(Engine& e, const World& world) {
   const bool is_gone = way.tier == 3 && world.way_back && world.way_back->state.empty();
   e.r().prospects.rollback_tier = is_gone ? kNoTier : way.tier;
   if (answers) e.r().rollback = way.ToString();
+  // The cluster has shown it, even if the node's host could not be inspected.
+  for (MemberState& m : e.r().members) {
+    if (way.tier == 0 && m.NewImageRan()) m.version = e.plan().from_version;
+  }
 }
 
 }  // namespace drover::rollout
