@@ -88,7 +88,9 @@ std::vector<std::string> ReadMessages(Engine* engine, const ContainerDetail& con
 Status RemoveLabelled(Engine* engine, const std::string& label, const std::string& except) {
   DROVER_ASSIGN_OR_RETURN(const auto containers, engine->ListContainers({label}));
   for (const ContainerSummary& container : containers) {
-    if (!except.empty() && container.labels.at(label) == except) continue;
+    // A proxy in front of the Engine may drop the filter.
+    const auto own = container.labels.find(label.substr(0, label.find('=')));
+    if (own == container.labels.end() || (!except.empty() && own->second == except)) continue;
     DROVER_RETURN_IF_ERROR(engine->RemoveContainer(container.id));
     LogInfo("compose", "removed the container " + container.name);
   }
