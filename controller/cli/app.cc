@@ -224,7 +224,7 @@ Exit ExplainParseError(ArgParser& app, const ParseStop& stop, bool wants_whole_h
 // `drover help`, `drover help all` and `drover help COMMAND`.
 Exit PrintHelp(ArgParser& app, std::vector<std::string> words, Environment& env) {
   const bool wants_whole_help = !words.empty();
-  if (wants_whole_help && words.front() == "all") words.clear();
+  if (std::ranges::count(words, "all") + std::ranges::count(words, "help") > 0) words.clear();
   words.emplace_back("--help");
   return ExplainParseError(app, app.Parse(words).value_or(ParseStop()), wants_whole_help, env);
 }

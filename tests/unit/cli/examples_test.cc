@@ -68,6 +68,7 @@ TEST_F(ExamplesTest, TheShortHelpFitsAScreenAndNamesOnlyOptionsThatExist) {
       EXPECT_EQ(whole.find(syntax), std::string::npos) << command << " " << syntax;
   }
   EXPECT_EQ(Run({"host", "help", "add"}).out, Run({"help", "host", "add"}).out);
+  EXPECT_EQ(Run({"--no-color", "help", "all"}).out, global);
   EXPECT_EQ(Run({"help"}).out, Run({"--help"}).out);
   EXPECT_THAT(Run({"help", "upgarde"}).err, ::testing::HasSubstr("did you mean `upgrade`?"));
   EXPECT_THAT(Run({"resume"}).err, ::testing::HasSubstr("did you mean `rollout resume`?"));
