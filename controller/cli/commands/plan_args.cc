@@ -105,8 +105,8 @@ Status CheckWhich(const PlanArgs& args, const std::string& command) {
   }
   if (args.cluster.empty() && choice.empty()) {
     return InvalidArgument("a cluster name is required: " + command +
-                           " CLUSTER. For a project on this host, give its directory, such as . "
-                           "For several clusters, use --selector env=prod or --all");
+                           " CLUSTER. For several clusters, use --selector env=prod or --all. For "
+                           "a project on this host, give its directory, such as .");
   }
   if (args.cluster.empty() || choice.empty()) return OkStatus();
   const std::string option = choice.all ? "--all" : "--selector";
