@@ -80,7 +80,7 @@ std::string Connection::WhatToCheck() const {
   return "There is no such socket. Check the path, and that the controller is running on this "
          "machine (systemctl status drover-controller). To use another controller, set --address, "
          "--context or DROVER_ADDRESS. For a project on this host, without a fleet, give its path "
-         "(such as .) in place of a cluster name.";
+         "(such as .) in place of a cluster name, or add --local.";
 }
 
 }  // namespace drover::cli

@@ -88,7 +88,7 @@ class SingleHostCase(unittest.TestCase):
         """Those that end a line. An unknown context stops a command after its parsing."""
         for words in re.findall(rf"DROVER_LOCAL_DIR=\S+ {BIN}/drover ((?:(?! [#(]|[;,)]|\. ).)*)(?:   #.*)?$", output, re.MULTILINE):
             parsed = run([BIN / "drover", "--context=unknown", *shlex.split(words)], check=False)
-            self.assertIn("cannot be combined with --address", parsed.stderr, words)
+            self.assertRegex(parsed.stderr, "cannot be combined with --address|no context `unknown`", words)
 
     def start_drover(self, *arguments, **streams):
         command = entered(network.namespace_path(HOST), [BIN / "drover", *arguments])

@@ -138,7 +138,9 @@ class SingleHostTest(unittest.TestCase):
         self.expect(["host", "ls"], 1, "/run/drover/control.sock")
         self.use_state()
         self.expect(["host", "ls"], 1, "fleet.sock", DROVER_ADDRESS=f"unix://{self.home}/fleet.sock")
-        self.expect(["host", "ls"], 0, "localhost")
+        self.expect(["cluster", "ls"], 0, f"start with: DROVER_LOCAL_DIR={self.state} {BIN}/drover status .")
+        for for_fleet in (["token", "create"], ["upgrade", "--all", "--to", "patch", "--unattended"]):
+            self.expect(for_fleet, 1, "/run/drover/control.sock")
         (self.home / "fleet").mkdir()
         (self.home / "fleet/identity.json").write_text("{}")
         self.expect(["host", "ls"], 1, "/run/drover/control.sock")

@@ -19,7 +19,7 @@ bool IsAbsent(const std::string& path) {
 }  // namespace
 
 bool HasNoController(const Environment& env, const GlobalOptions& options) {
-  if (!options.address.empty() || !options.context.empty() ||
+  if (!options.address.empty() || !options.context.empty() || !options.ca.empty() ||
       !env.variable("DROVER_ADDRESS").empty())
     return false;
   const StatusOr<Target> target = ChooseTarget(options, env.variable);

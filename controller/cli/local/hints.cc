@@ -53,6 +53,7 @@ Hints::Hints(const Environment& env, const LocalState& state)
   }
   prefix_ += ProgramWord(env) + " ";
   if (mode_option_.empty() && prefix_ != kProgramName) Replace(prefix_, prefix_);
+  Replace("start with: drover host add USER@HOST", "start with: " + prefix_ + "status .");
   // There are no units. Any command starts the programs again, or says why they do not start.
   Replace("systemctl status drover-agent", prefix_ + mode_option_ + "status");
   Replace("systemctl status drover-controller", prefix_ + mode_option_ + "status");

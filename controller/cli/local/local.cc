@@ -94,6 +94,13 @@ class Invocation {
     return ((needs_.down == WhenDown::kRepair || may_continue) && !inspection.nodes.empty()) ||
            StartsNodes(inspection);
   }
+  // A timer or an admin whose controller is missing must not reach the single host instead.
+  bool IsForFleet() const {
+    const std::set<std::string> groups = {"token", "operator", "web", "controller"};
+    const bool changes_several = (words_.front() == "upgrade" || words_.front() == "restart") &&
+                                 (Has("--all") || Has("--selector"));
+    return groups.contains(words_.front()) || changes_several;
+  }
   const ArgParser& app() const { return app_; }
   void ReplacePathBy(const std::string& cluster) const {
     if (needs_.path == PathUse::kName) TargetOf(*command_)->ReplaceValue(cluster);
@@ -145,7 +152,10 @@ Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
 
 Status CheckRoot(const Environment& env, const std::vector<std::string>& arguments) {
   if (env.is_root) return OkStatus();
-  std::string command = "sudo " + ProgramWord(env);
+  std::string command = "sudo ";
+  if (const std::string state = StateOf(env).directory; state != kLocalDirectory)
+    command += std::string(kLocalDirectoryVariable) + "=" + ShellWord(state) + " ";
+  command += ProgramWord(env);
   for (const std::string& word : arguments) command += " " + ShellWord(word);
   return PermissionDenied("single-host mode must run as root, to back up the data volumes: " +
                           command);
@@ -397,7 +407,8 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
   if (command.Path().empty() && !(options.cluster.empty() && options.cluster_file.empty())) {
     return plain.Fail("--cluster and --cluster-file need the path of a project, such as .");
   }
-  if (command.Path().empty() && !options.local && !IsSingleHost(env, options)) {
+  if (command.Path().empty() && !options.local &&
+      (command.IsForFleet() || !IsSingleHost(env, options))) {
     if (const char* instead = command.needs().in_fleet)
       return plain.Fail(
           "this command needs the path of a project on this host, such as . In a fleet, run: " +

@@ -158,7 +158,7 @@ Lines RenderHost(const v1::Host& host, const View& view) {
 Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clusters,
                      const View& view) {
   if (clusters.empty()) {
-    return {Line("no cluster is registered yet; start with: drover host add USER@HOST...")};
+    return {Line("no cluster is registered yet; start with: drover host add USER@HOST")};
   }
   const bool labelled = std::any_of(clusters.begin(), clusters.end(),
                                     [](const auto& cluster) { return !cluster.labels().empty(); });
