@@ -131,15 +131,16 @@ class SingleHostTest(unittest.TestCase):
         self.assertEqual(self.state.stat().st_mode & 0o777, 0o700)
         self.assertEqual((self.state / "supervisor.log").read_text().count("started"), 2)
         program = f"sudo DROVER_LOCAL_DIR={self.state} {BIN}/drover"
-        self.expect(["rollout", "ls"], 0, f"{program} plan NAME", SUDO_USER="-")
         self.expect(["--local", "rollout", "ls"], 0, f"{program} --local plan NAME", SUDO_USER="-", DROVER_ADDRESS=f"unix://{self.home}/no")
 
+    @unittest.skipIf(Path("/run/drover").exists(), "the commands would reach this machine's controller")
     def test_the_mode_is_implied_only_where_no_controller_can_be_meant(self):
         self.expect(["host", "ls"], 1, "/run/drover/control.sock")
         self.use_state()
         self.expect(["host", "ls"], 1, "fleet.sock", DROVER_ADDRESS=f"unix://{self.home}/fleet.sock")
         self.expect(["cluster", "ls"], 0, f"start with: DROVER_LOCAL_DIR={self.state} {BIN}/drover status .")
-        for for_fleet in (["token", "create"], ["upgrade", "--all", "--to", "patch", "--unattended"]):
+        self.expect(["rollout", "ls"], 0, f"sudo DROVER_LOCAL_DIR={self.state} {BIN}/drover plan NAME", SUDO_USER="-")
+        for for_fleet in (["token", "ls"], ["upgrade", "--all", "--to", "patch", "--dry-run"]):
             self.expect(for_fleet, 1, "/run/drover/control.sock")
         (self.home / "fleet").mkdir()
         (self.home / "fleet/identity.json").write_text("{}")

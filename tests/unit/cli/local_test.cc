@@ -1,6 +1,7 @@
 // The parts of single-host mode that need no other program.
 #include <gmock/gmock.h>
 
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <string>
@@ -66,6 +67,7 @@ TEST_F(LocalPartsTest, HintsRepeatTheWayThatTheProgramWasRun) {
 }
 
 TEST_F(LocalPartsTest, WithoutAControllerHintsNeedNoOption) {
+  if (std::filesystem::exists("/run/drover")) GTEST_SKIP() << "this machine has a controller";
   variables_.erase("DROVER_ADDRESS");
   EXPECT_EQ(MakeHints().Rewrite("see: drover status"), "see: drover status");
   variables_["SUDO_USER"] = "ops";
