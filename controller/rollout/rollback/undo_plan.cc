@@ -255,11 +255,6 @@ void Expect(const Rollout& undone, const History& history, Plan* plan) {
                                              : "no rollout of this cluster yet: a guess";
 }
 
-std::optional<Version> VersionOfTag(const std::string& image) {
-  const std::optional<VersionTag> tag = ParseVersionTag(image);
-  return tag ? std::optional(tag->version) : std::nullopt;
-}
-
 }  // namespace
 
 std::string OriginalImage(const PlannedMember& member, const Plan& plan) {

@@ -15,11 +15,6 @@ bool IsInRange(const std::string& range, const std::optional<Version>& from,
   return from && !VersionsInRange({*version}, range, *from).empty();
 }
 
-std::optional<Version> VersionOfTag(const std::string& image) {
-  const std::optional<VersionTag> tag = ParseVersionTag(image);
-  return tag ? std::optional(tag->version) : std::nullopt;
-}
-
 }  // namespace
 
 bool NamesTarget(const std::string& to, const Plan& plan) {

@@ -216,4 +216,9 @@ std::vector<std::string> NewestStopOvers(const std::vector<Version>& available, 
   return stops;
 }
 
+std::optional<Version> VersionOfTag(const std::string& image) {
+  const std::optional<VersionTag> tag = ParseVersionTag(image);
+  return tag ? std::optional(tag->version) : std::nullopt;
+}
+
 }  // namespace drover::rollout

@@ -21,6 +21,7 @@ struct VersionTag {
   [[nodiscard]] bool IsPrerelease() const;
 };
 std::optional<VersionTag> ParseVersionTag(const std::string& image);
+std::optional<Version> VersionOfTag(const std::string& image);
 
 // The version in the image's tag, which may be a vendor's; otherwise `version`.
 std::optional<Version> ReleaseIn(const std::string& image, const std::string& version);
