@@ -39,7 +39,8 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
   const auto is_newer = [&](const NodeView& other) {
     return ParseVersion(other.version) > node.version;
   };
-  node.may_rejoin = node.version && std::ranges::any_of(world.cluster.nodes, is_newer) &&
+  node.may_rejoin = node.is_down && node.version &&
+                    std::ranges::any_of(world.cluster.nodes, is_newer) &&
                     JoinRefusal(world.cluster, *node.version).empty();
   node.state = health.what;
   node.file_image = service.image;

@@ -16,7 +16,7 @@ struct NodeSituation {
   bool has_agent = false;
   bool is_down = false;     // also between two crashes
   bool has_failed = false;  // it is down, and nobody has stopped it
-  bool may_rejoin = false;  // its data is older than that of others, which accept its version
+  bool may_rejoin = false;  // it is down with older data than others, which accept its version
   bool is_stuck = false;    // it runs but does not serve, and a restart may cure that
   std::string state = {};   // follows its name: "is stopped"
   // That it runs, or that has last written its data.
