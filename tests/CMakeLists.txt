@@ -1,5 +1,5 @@
 # What runs a simulation or is timed is optimised; for everything else the compiler's time counts more.
-# Helpers of test files have the same names, so only the groups of unity_groups.cmake are compiled as one.
+# unity_groups.cmake decides which files are compiled as one.
 set(unity ${CMAKE_UNITY_BUILD})
 set(CMAKE_UNITY_BUILD OFF)
 set(optimised support simulation bench)

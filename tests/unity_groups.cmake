@@ -1,98 +1,92 @@
-# In a unity build the files of each group are compiled as one, which costs little more than one of them alone. They must
-# not define the same name: if the compiler reports a redefinition, remove one file from its group. Other files are compiled
-# alone. Leave out files that use DROVER_SOURCE_DIR, because ccache cannot share them between clones.
-function(drover_unity_group target)
+# Tests are unity builds too, since a file costs a third as much in a group as alone. The files of a unit must not define
+# the same name. If the compiler reports a redefinition, rename the helper, or list its file below.
+
+# drover_unit_apart(TARGET FILE...): these files form a unit of their own.
+function(drover_unit_apart target)
+  if(NOT TARGET ${target})
+    return()
+  endif()
   get_target_property(directory ${target} SOURCE_DIR)
   string(MAKE_C_IDENTIFIER ${ARGV1} group)
   list(TRANSFORM ARGN REPLACE ".+" "${directory}/\\0.cc" OUTPUT_VARIABLE sources)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
   set_source_files_properties(${sources} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${group})
 endfunction()
 
-drover_unity_group(drover_simulation campaigns/coordinator campaigns/gates campaigns/judge campaigns/operator
-  campaigns/scenario
-  campaigns/site promises run_checks run_faults run_undo sim_agent sim_cluster sim_cluster_view sim_companion)
-drover_unity_group(drover_simulation scenario sim_controller sim_file sim_hooks sim_network sim_reach sim_rest sim_snapshots
-  sim_boot sim_volumes sim_images sim_world simulation world_faults)
-drover_unity_group(drover_simulation standbys/database standbys/group standbys/machine standbys/machine_lease standbys/setup
-  run_standbys campaigns/controller_terms run_owner run_clients sim_clients)
-drover_unity_group(drover_simulation_test campaigns_test crash_points_test external_files_test found_test hooks_test late_stop_test
-  owner_test promises_test standbys_test)
-drover_unity_group(common_base_test base/files_test base/selector_test base/status_test base/time_test base/time_zone_test
-  base/executor_test base/log_test base/words_test)
-drover_unity_group(common_crypto_test crypto/certificate_test crypto/hash_test crypto/join_token_test crypto/key_test
-  crypto/pinning_test)
-drover_unity_group(docker_test container_test engine_guard_test engine_json_test fake_engine_server image_reference_test
-  log_frames_test ../../opensearch/http_server)
-drover_unity_group(volumes_test cold_copies_test kept_volumes_test piece_line_test tree_copy_test)
-drover_unity_group(compose_test as_started_test cold_copy_test compare_test compose_cli_test compose_config_test discovery_test
-  edits_test examine_test foresee_test hook_runner_test host_processes_test image_editor_test leftovers_test looks_test mount_identity_test)
-drover_unity_group(compose_test image_refusals_test local_images_test outcome_test project_files_test reads_test rehearsals_test
-  containment_test shared_version_test shell_variables_test signal_relay_test variables_test verbs_test volume_verbs_test way_back_test)
-drover_unity_group(agent_session_test fake_controller join_test operations_test parts_test session_test)
-drover_unity_group(drover_world_builder harness service_runs shared_world undo_runs world_builder)
-drover_unity_group(drover_rollout_test adopt_test approval_test checks/p10_removed_settings_test checks/p12_plugins_test
-  checks/p15_data_path_test checks/p16_replicas_test checks/p17_repository_test checks/p18_wait_for_active_shards_test
-  checks/p1_one_cluster_test checks/p20_heap_test checks/p22_replication_test checks/p24_image_space_test
-  checks/p25_kernel_limits_test checks/p26_clocks_certificates_test)
-drover_unity_group(drover_rollout_test backup_test batch_test checks/p11_engines_test checks/p19_disk_space_test
-  checks/p27_stop_behaviour_test checks/p28_hosts_shared_test checks/p29_other_rollouts_test checks/p2_health_test
-  checks/p32_new_image_test checks/p33_admin_password_test checks/p34_seed_hosts_test checks/p35_search_only_test
-  checks/p37_engine_version_test checks/p39_stay_test)
-drover_unity_group(drover_rollout_test checks/p13_security_hops_test checks/p21_shard_limit_test checks/p23_hosts_test
-  checks/p3_quiet_test checks/p40_windows_test checks/p41_lost_zone_test checks/p42_running_tasks_test
-  checks/p43_permissions_test checks/p44_foreground_test checks/p45_endpoint_ports_test checks/p46_data_access_test
-  checks/p4_members_test checks/p5_voting_test checks/p6_settings_test)
-drover_unity_group(drover_rollout_test checks/p14_dashboards_test checks/p31_same_again_test checks/p7_index_allocation_test
-  checks/p8_version_path_test companions_test dead_ends_test election_test failing_test finishing_test fresh_cluster_test
-  full_stop_test gates_test host_locks_test inventory_test)
-drover_unity_group(drover_rollout_test checks/p30_admin_certificate_test former_test grouping_test leaving_test majors_test
-  match_test opening_test own_repository_test paths_test plan_test recovering_test refill_test rehearsal_test renamed_test)
-drover_unity_group(drover_rollout_test checks/p36_node_roles_test repository_setup_test restart_test restore_test
-  rollback_loss_test rollback_test said_test services_test sharing_test state_samples_undo state_table telling_test
-  version_test)
-drover_unity_group(drover_rollout_test checks/p38_s3_encryption_test checks/p47_previous_image_test from_files_test
-  checks/p48_hooks_test checks/p49_search_contexts_test checks/p50_applications_test hooks_test
-  silence_test snapshotting_test stale_test undo_basis_test waits_test
-  wanted_image_test)
-drover_unity_group(drover_rollout_test checks/p9_index_version_test drain_test state_samples)
-drover_unity_group(drover_rollout_test evidence_test interrupting_test membership_test)
-drover_unity_group(drover_rollout_test goals_test repeated_checks_test)
-drover_unity_group(drover_campaign_test asking_test campaign_world followers_test gates_test property_test step_test)
-drover_unity_group(cluster_file_test cluster_file_test labels_test writer_test)
-drover_unity_group(cluster_file_test endpoints_test service_file_test windows_test)
-drover_unity_group(drover_driver_test campaign_views_test campaigns_test event_intake_test find_rollout_test
-  fleet_history_test live_effects_test open_times_test rollout_driver_test saved_rollback_test service_api_test)
-drover_unity_group(drover_driver_test cluster_locks_test retention_test targets_test)
-drover_unity_group(drover_store_test backup_test convert_test open_store_test power_cut_test reopen_test schema_test
-  vitals_test)
-drover_unity_group(opensearch_test ask_urls_test endpoint_pool_test health_test http_server in_use_test inspect_test
-  no_home_test observe_test parse_test refill_test refusal_test rehearsal_test reindex_proof_test reindex_test)
-drover_unity_group(opensearch_test rest_client_test restore_test retry_shards_test security_check_test settings_test
-  settled_test snapshot_calls_test snapshot_test tls_test upgrade_snapshots_test version_id_test)
-drover_unity_group(fleet_test admin_test authority_test convert_test enrolment_test fleet_fixture host_table_test identity_test
-  order_test output_upload_test query_test stream_test)
-drover_unity_group(api_test access_test actions_test authorize_test backup_test campaign_draft_test cluster_changes_test
-  cluster_service_test control_server_test control_streams_test convert_test discover_projects_test discover_test
-  discovery_world history_page_test host_drains_test)
-drover_unity_group(api_test plan_request_test fake_cluster_api fake_reindex fakes gathering_test large_fleet_test leftovers_test outlooks_test
-  rehearsal_test reindex_test restore_test rollout_view_test selection_test served snapshot_removal_test)
-drover_unity_group(cli_test args_test campaign_test completion_test context_test fake_control leftovers_test operator_test
-  rehearse_test restore_test text_file_test text_test)
-drover_unity_group(cli_test events_test examples_test rollout_list_test table_test unattended_test)
-drover_unity_group(web_test proxy_test client config_notify_test config_test fake_controller notify/follower_test openapi_test served_site
-  server_test signin_test site_test walk_test)
-drover_unity_group(web_notify_test notify/asking_test notify/sender_test)
-drover_unity_group(golden_test cli_backup_golden_test cli_batches_golden_test cli_fixtures cli_golden_test cli_rollout_fixtures)
-if(TARGET drover_lab_test)
-  drover_unity_group(drover_lab_test drift_test endpoint_test own_hosts_test reindex_test campaign_test refusal_test)
-  drover_unity_group(drover_lab_test batches_test companion_test copies_test damage_test dead_ends_test enrolment_test
-    many_clusters_test restore_end_test)
-  drover_unity_group(drover_lab_test fault_adopt_test fault_clock_test fault_host_test fault_member_test remedy_test
-    restart_test snapshot_test)
-  drover_unity_group(drover_lab_test full_stop_test hops_test major_test programs_test roll_test rollback_test same_again_test
-    service_test)
-  drover_unity_group(drover_lab_test fault_kill_test fault_prepare_test refusal_more_test rehearse_test small_cluster_test
-    snapshot_trouble_test)
-  drover_unity_group(drover_lab_fixture fault_fixture roll_fixture way_back_fixture)
-endif()
+# Gives each other file of the target a unit. ccache cannot share a file that names the checkout between clones, so a large
+# target has one unit for those.
+function(drover_group_target target)
+  get_target_property(directory ${target} SOURCE_DIR)
+  get_target_property(sources ${target} SOURCES)
+  list(FILTER sources INCLUDE REGEX "\\.cc$")
+  list(LENGTH sources count)
+  set(grouped 0)
+  foreach(source IN LISTS sources)
+    cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${directory} NORMALIZE)
+    get_source_file_property(group ${source} TARGET_DIRECTORY ${target} UNITY_GROUP)
+    if(group)
+      continue()
+    endif()
+    file(STRINGS ${source} paths REGEX "DROVER_(SOURCE|BINARY)_DIR")
+    if(paths AND count GREATER 12)
+      set(group paths)
+    else()
+      math(EXPR group "${grouped} / 34")
+      math(EXPR grouped "${grouped} + 1")
+    endif()
+    set_source_files_properties(${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP part_${group})
+  endforeach()
+  if(count GREATER 1)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+  endif()
+endfunction()
+
+function(drover_group_tests directory)
+  get_directory_property(targets DIRECTORY ${directory} BUILDSYSTEM_TARGETS)
+  foreach(target IN LISTS targets)
+    drover_group_target(${target})
+  endforeach()
+  get_directory_property(children DIRECTORY ${directory} SUBDIRECTORIES)
+  foreach(child IN LISTS children)
+    drover_group_tests(${child})
+  endforeach()
+endfunction()
+
+drover_unit_apart(drover_simulated_world scenario_text sim_file)
+drover_unit_apart(drover_simulated_world sim_former)
+drover_unit_apart(drover_simulated_world sim_host)
+drover_unit_apart(drover_simulation campaigns/controller campaigns/scenario simulation)
+drover_unit_apart(drover_simulation hosts/run)
+drover_unit_apart(drover_simulation_test simulation_test)
+drover_unit_apart(drover_bench_fleet fleet/identities fleet/questions)
+drover_unit_apart(docker_test engine_client_test)
+drover_unit_apart(compose_test image_refusals_test public_projects_test)
+drover_unit_apart(agent_journal_test power_cut_test)
+drover_unit_apart(drover_rollout_test approval_test checks/p36_node_roles_test grouping_test opening_test own_repository_test
+  restart_test state_samples telling_test undo_basis_test voting_test)
+drover_unit_apart(drover_rollout_test checks/p14_dashboards_test checks/p19_disk_space_test checks/p40_windows_test
+  restore_test state_samples_kinds)
+drover_unit_apart(drover_rollout_test checks/p11_engines_test checks/p21_shard_limit_test checks/p23_hosts_test former_test)
+drover_unit_apart(drover_rollout_test batch_test checks/p13_security_hops_test checks/p31_same_again_test
+  checks/p7_index_allocation_test)
+drover_unit_apart(drover_rollout_test checks/p30_admin_certificate_test sharing_test)
+drover_unit_apart(drover_rollout_test adopt_test checks/p9_index_version_test)
+drover_unit_apart(drover_rollout_test checks/p38_s3_encryption_test silence_test)
+drover_unit_apart(drover_campaign_test expected_test)
+drover_unit_apart(cluster_file_test service_file_test windows_test)
+drover_unit_apart(drover_driver_test world_observer_test)
+drover_unit_apart(opensearch_test security_check_test)
+drover_unit_apart(cli_test table_test)
+drover_unit_apart(web_notify_test notify/observer_test)
+drover_unit_apart(web_notify_test notify/pack_test)
+drover_unit_apart(web_notify_test notify/queue_test)
+drover_unit_apart(drover_store_contract_test store_contract)
+drover_unit_apart(drover_postgres_test ../contract/store_contract)
+drover_unit_apart(drover_lab_fixture roll_fixture)
+drover_unit_apart(drover_lab_test campaign_test real_projects_test refusal_more_test refusal_test same_again_test
+  snapshot_trouble_test)
+drover_unit_apart(drover_lab_test batches_test reindex_test service_test)
+drover_unit_apart(drover_lab_test remedy_test snapshot_test)
+drover_unit_apart(drover_lab_test small_cluster_test)
+drover_unit_apart(drover_tree_lint_test unity_lint_test)
+
+drover_group_tests(${CMAKE_CURRENT_SOURCE_DIR})

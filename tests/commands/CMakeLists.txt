@@ -1,6 +1,7 @@
 # The real CLI and controller on the simulator's hosts and clusters. See README.md.
 add_library(drover_installation OBJECT installation.cc site.cc site_cluster.cc site_hosts.cc virtual_time.cc)
-target_link_libraries(drover_installation PUBLIC drover_cli drover_api drover_cluster_file drover_simulation PRIVATE drover_options)
+target_link_libraries(drover_installation PUBLIC drover_cli drover_api drover_cluster_file drover_simulated_world
+                      PRIVATE drover_options)
 
 # The linker sends the calls of Executor::Post and PostKeyed to virtual_time.cc.
 set(post _ZN6drover8Executor4PostESt8functionIFvvEENSt6chrono8durationIlSt5ratioILl1ELl1000EEEE)

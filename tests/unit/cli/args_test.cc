@@ -9,10 +9,6 @@ namespace {
 
 using testing::Test;
 
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 class ArgsTest : public CliTest {};
 
 TEST_F(ArgsTest, UnknownCommandsGetASuggestion) {

@@ -1,4 +1,5 @@
 #include "controller/cli/render/checks.h"
+#include "tests/unit/cli/fake_control.h"
 
 #include <gtest/gtest.h>
 
@@ -6,10 +7,6 @@
 
 namespace drover::cli {
 namespace {
-
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
 
 TEST(RenderChecks, AScriptIsNeitherWrappedNorCut) {
   const std::string script = "cd '/srv/two  spaces/" + std::string(80, 'x') + "'\n  true\n";

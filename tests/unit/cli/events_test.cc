@@ -6,10 +6,6 @@
 namespace drover::cli {
 namespace {
 
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 // A log of five events, handed out two at a time.
 class EventsTest : public CliTest {
  protected:

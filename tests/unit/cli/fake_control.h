@@ -18,6 +18,10 @@
 
 namespace drover::cli {
 
+inline bool Has(const std::string& text, const std::string& part) {
+  return text.find(part) != std::string::npos;
+}
+
 template <typename Request, typename Response>
 using Answer = std::function<grpc::Status(const Request&, Response&)>;
 template <typename Request, typename Response>

@@ -4,10 +4,6 @@
 namespace drover::cli {
 namespace {
 
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 class IndexTest : public CliTest {
  protected:
   IndexTest() {

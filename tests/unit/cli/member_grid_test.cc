@@ -1,4 +1,5 @@
 #include "controller/cli/render/member_grid.h"
+#include "tests/unit/cli/fake_control.h"
 
 #include <gtest/gtest.h>
 
@@ -8,10 +9,6 @@ namespace {
 std::string Grid(const v1::Rollout& rollout) {
   View view;
   return Print(RenderMemberGrid(rollout, 0, view), view);
-}
-
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
 }
 
 // An image whose tags are another product's versions.

@@ -8,10 +8,6 @@
 namespace drover::cli {
 namespace {
 
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 v1::WatchRolloutResponse Message(v1::RolloutState state, std::vector<uint64_t> sequences = {}) {
   v1::WatchRolloutResponse message;
   message.mutable_rollout()->set_id("7f3c9a1e");

@@ -5,10 +5,6 @@
 namespace drover::cli {
 namespace {
 
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 class WrongCommandTest : public CliTest {};
 
 TEST_F(WrongCommandTest, AReasonAndWhatItIsForBelongTogether) {
