@@ -47,6 +47,7 @@ struct DashboardsRun {
   std::string awaited_index = {};
   std::optional<int> last_exit_code = std::nullopt;
   bool files_edited = false;
+  std::string version = {};
 
   [[nodiscard]] bool IsReady() const { return status_code > 0 && status_code < 500 && !red; }
   bool operator==(const DashboardsRun&) const = default;

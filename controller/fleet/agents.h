@@ -55,6 +55,11 @@ struct LogChunk {
   bool gap = false;  // output was left out before these lines
 };
 
+// See drover.agent.v1.PathError.
+struct PathError {
+  std::string service, text, own_directory;
+};
+
 // What is asked about a project beside its configuration.
 struct ProjectQuestion {
   std::vector<std::string> environment_keys;  // whose values are wanted; no other leaves the host
@@ -73,6 +78,7 @@ struct ProjectQuestion {
   std::vector<std::string> backed_up_services = {};  // ServiceView::backup
   // ServiceView::restore_obstacle. Without a `name`, the data would only be set aside.
   std::vector<rollout::RestoreVolume> restores = {};
+  std::vector<PathError> path_errors = {};  // ServiceView::path_faults
 };
 
 struct ImageTags {

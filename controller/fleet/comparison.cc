@@ -1,4 +1,5 @@
 #include "controller/fleet/comparison.h"
+#include "common/rpc/proto_time.h"
 #include "controller/fleet/agent_facts.h"
 #include "controller/rollout/checks/layer_rules.h"
 
@@ -56,6 +57,9 @@ void ReadComparison(const agent::v1::Service& service, rollout::ServiceView* vie
   to.added_at_startup.assign(from.added_at_startup().begin(), from.added_at_startup().end());
   to.edited_files.assign(from.edited_files().begin(), from.edited_files().end());
   to.foreground_error = from.foreground_error();
+  to.may_have_edits = from.may_have_edits();
+  for (const agent::v1::CertificateFile& one : from.certificates())
+    to.certificates.push_back({one.layer(), one.host_path(), ToTime(one.expires_at())});
 }
 
 }  // namespace drover::fleet

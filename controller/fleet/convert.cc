@@ -20,6 +20,7 @@ void Fill(const rollout::Kept& kept, pb::Kept* out) {
   out->set_image(kept.image);
   out->set_image_id(kept.image_id);
   out->set_in_file(kept.in_file);
+  out->set_data_was_replaced(kept.data_was_replaced);
 }
 
 // One overload for each verb: a new one in the variant does not compile without its own.
@@ -257,6 +258,7 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   view.hostname = service.hostname();
   view.stop_grace_period = ToMillis(service.stop_grace_period());
   ReadComparison(service, &view);
+  view.path_faults = ToPathFaults(service.path_faults());
   view.containers = static_cast<int>(service.containers());
   view.error = service.error();
   view.set_variables.insert(service.set_variables().begin(), service.set_variables().end());

@@ -9,6 +9,13 @@
 namespace drover::fleet {
 namespace {
 
+rollout::NodeAccess ToNodeAccess(agent::v1::HttpAccess access) {
+  if (access == agent::v1::HTTP_ACCESS_OPEN) return {rollout::Security::kOff};
+  if (access == agent::v1::HTTP_ACCESS_LOGIN) return {rollout::Security::kOn};
+  if (access == agent::v1::HTTP_ACCESS_TLS) return {rollout::Security::kOn, /*tls=*/true};
+  return {};
+}
+
 rollout::TrialRun ToTrialRun(const agent::v1::TrialRun& run) {
   static_assert(static_cast<int>(rollout::TrialOutcome::kDataUnused) ==
                 agent::v1::TrialOutcome_MAX);
@@ -25,7 +32,9 @@ rollout::TrialRun ToTrialRun(const agent::v1::TrialRun& run) {
           run.plugins_known()
               ? std::optional(std::set<std::string>(run.plugins().begin(), run.plugins().end()))
               : std::nullopt,
-          {run.omitted().begin(), run.omitted().end()}};
+          {run.omitted().begin(), run.omitted().end()},
+          ToNodeAccess(run.access()),
+          ToPathFaults(run.path_faults())};
 }
 
 template <typename Request>
@@ -98,12 +107,29 @@ void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd*
   out->dashboards = ToDashboardsRun(end.await_answer().dashboards());
 }
 
+std::vector<rollout::PathFault> ToPathFaults(
+    const google::protobuf::RepeatedPtrField<agent::v1::PathFault>& faults) {
+  using Kind = rollout::PathFault::Kind;
+  static_assert(static_cast<int>(Kind::kReadOnlyMount) == agent::v1::PathFaultKind_MAX);
+  std::vector<rollout::PathFault> out;
+  for (const agent::v1::PathFault& one : faults) {
+    if (one.kind() < agent::v1::PATH_FAULT_KIND_MISSING ||
+        one.kind() > agent::v1::PathFaultKind_MAX)
+      continue;
+    out.push_back({static_cast<Kind>(one.kind()), one.path(), one.host_path(), one.mount(),
+                   one.owner(), one.mode(), one.user(), one.is_own_directory(),
+                   one.is_in_container()});
+  }
+  return out;
+}
+
 health::DashboardsRun ToDashboardsRun(const agent::v1::DashboardsRun& run) {
   health::DashboardsRun out{.red = run.red(),
                             .message = run.message(),
                             .migrating = run.migrating(),
                             .awaited_index = run.awaited_index(),
-                            .files_edited = run.files_edited()};
+                            .files_edited = run.files_edited(),
+                            .version = run.version()};
   if (run.has_status_code()) out.status_code = static_cast<int>(run.status_code());
   if (run.has_last_exit_code()) out.last_exit_code = run.last_exit_code();
   return out;
@@ -143,6 +169,7 @@ std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts
   out->locations = {facts.locations().begin(), facts.locations().end()};
   out->compose = {facts.compose().begin(), facts.compose().end()};
   out->moved = facts.moved();
+  out->mounted_directory = facts.mounted_directory();
   out->taken_ports = {facts.taken_ports().begin(), facts.taken_ports().end()};
   out->env_file = facts.env_file();
   out->password_variable = facts.password_variable();

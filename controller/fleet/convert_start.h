@@ -15,6 +15,8 @@ void Fill(const rollout::AwaitAnswer& verb, agent::v1::Verb* out);
 
 void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd* out);
 health::NodeRun ToNodeRun(const agent::v1::NodeRun& run);
+std::vector<rollout::PathFault> ToPathFaults(
+    const google::protobuf::RepeatedPtrField<agent::v1::PathFault>& faults);
 health::DashboardsRun ToDashboardsRun(const agent::v1::DashboardsRun& run);
 std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts& facts);
 

@@ -66,6 +66,7 @@ void ToProto(const rollout::CheckResult& check, pb::CheckResult* out) {
     out->set_needs_data_move(true);
   if (check.runs_later) out->set_runs_later(true);
   if (check.needs_admin_certificate) out->set_needs_admin_certificate(true);
+  if (check.needs_login) out->set_needs_login(true);
   for (const rollout::CheckProblem& problem : check.problems) {
     pb::CheckProblem& shown = *out->add_problems();
     shown.set_evidence(problem.evidence);

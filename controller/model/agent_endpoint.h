@@ -3,6 +3,7 @@
 #ifndef DROVER_CONTROLLER_MODEL_AGENT_ENDPOINT_H_
 #define DROVER_CONTROLLER_MODEL_AGENT_ENDPOINT_H_
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 #include <string>
@@ -54,6 +55,14 @@ inline bool UsesAgents(const ClusterSpec& spec) {
 // Whether an endpoint of either kind uses TLS.
 inline bool IsTlsEndpoint(const std::string& url) {
   return url.starts_with("https:") || url.starts_with("agent+https:");
+}
+
+// Whether Drover follows a node that has turned TLS on or off. It does if that needs no more trust
+// than the cluster file gives, and the file does not mix the schemes.
+inline bool MayUseOtherScheme(const ClusterSpec& spec) {
+  const auto with_tls = std::ranges::count_if(spec.endpoints, IsTlsEndpoint);
+  if (with_tls == 0) return UsesAgents(spec) || !spec.tls.ca.empty();
+  return with_tls == std::ssize(spec.endpoints) && UsesAgents(spec) && spec.tls.trust_agent;
 }
 
 // tls.server_name with its placeholders replaced; "localhost" if it is not set.

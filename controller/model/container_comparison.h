@@ -8,7 +8,14 @@
 #include <string>
 #include <vector>
 
+#include "common/base/time.h"
+
 namespace drover::rollout {
+
+struct CertificateFile {
+  std::string layer, host_path;
+  Time expires_at;
+};
 
 // See drover.agent.v1.Comparison.
 struct ContainerComparison {
@@ -21,6 +28,8 @@ struct ContainerComparison {
   std::vector<std::string> added_at_startup = {};
   std::vector<std::string> edited_files = {};
   std::string shell_password = {}, env_file = {};
+  bool may_have_edits = false;
+  std::vector<CertificateFile> certificates = {};
 };
 
 }  // namespace drover::rollout

@@ -40,6 +40,7 @@ struct NodeFacts {
   std::string unused_volumes_error = {}, env_file = {}, password_variable = {};
   bool moved = false;
   std::map<uint32_t, std::string> taken_ports = {};
+  std::string mounted_directory = {};
 };
 
 }  // namespace drover::rollout

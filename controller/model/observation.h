@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/model/access_fault.h"
+#include "controller/model/node_access.h"
 
 namespace drover::rollout {
 
@@ -25,6 +26,7 @@ struct EndpointView {
   std::optional<Time> certificate_ends = std::nullopt;
   AccessFault fault = AccessFault::kOther;  // of `error`
   std::string certificate_issuer = {};
+  bool other_scheme = false;  // it answers by HTTPS although `url` says HTTP, or the reverse
 };
 
 // Which cluster a client may talk to. Empty: any.
@@ -304,6 +306,7 @@ struct Inspection {
   // Node name → its open scroll and point-in-time contexts.
   std::optional<std::map<std::string, SearchContexts>> search_contexts = std::nullopt;
   StatusOr<std::vector<AnalysisFileView>> analysis_files = std::vector<AnalysisFileView>();
+  Security security = Security::kUnknown;
 };
 
 // A condition that _cluster/health can wait for by itself.

@@ -15,7 +15,9 @@
 #include "common/base/time.h"
 #include "common/health/node_run.h"
 #include "controller/model/container_comparison.h"
+#include "controller/model/node_access.h"
 #include "controller/model/node_facts.h"
+#include "controller/model/path_fault.h"
 
 namespace drover::rollout {
 
@@ -43,6 +45,7 @@ struct Kept {
   std::vector<std::string> paths;  // folders in it that hold data
   std::string image, image_id;     // the image that will be started; empty: any
   bool in_file = false;            // the project's files must name `image`
+  bool data_was_replaced = false;  // see drover.agent.v1.Kept
   bool operator==(const Kept&) const = default;
 };
 // Nothing is stopped where `kept` would not be kept.
@@ -200,6 +203,8 @@ struct TrialRun {
   bool hung = false;
   std::optional<std::set<std::string>> plugins = std::nullopt;
   std::vector<std::string> omitted = {};
+  NodeAccess access = {};
+  std::vector<PathFault> path_faults = {};
   bool operator==(const TrialRun&) const = default;
 };
 
@@ -373,6 +378,7 @@ struct ServiceView {
   // These two are described in drover.agent.v1.Service. Not from older agents.
   std::map<std::string, std::string> depends_on = {};
   std::vector<std::string> compose = {};
+  std::vector<PathFault> path_faults = {};
 };
 
 struct ProjectView {

@@ -99,6 +99,9 @@ struct MemberRestoring {
 struct StartCheck {
   Verdict verdict = Verdict::kNotChecked;
   std::string evidence = {};
+  std::string remedy = {};   // if there is a particular one
+  bool has_started = false;  // and blocks because of how it answers
+  bool needs_login = false;  // as in CheckResult
   bool operator==(const StartCheck&) const = default;
 };
 
@@ -150,6 +153,7 @@ struct MemberState {
   bool half_restored = false;  // a restore of that return has ended without saying otherwise
   ReturnBackup return_backup;
   NodeWatch watch;
+  Security new_security = Security::kUnknown;  // set if its next container turns that on or off
   bool operator==(const MemberState&) const = default;
 
   bool NewImageRan() const { return node.NewImageRan(); }

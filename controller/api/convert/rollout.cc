@@ -382,6 +382,15 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   for (auto& one : *out->mutable_members()) jobs::AddDisplayName(plan.spec, one.mutable_member());
   SnapshotToProto(rollout, out->mutable_snapshot());
   out->set_backup(rollout::DescribeBackup(plan));
+  const auto has_data = [](const rollout::MemberState& m) {
+    return m.backup.taken() || !m.aside.empty();
+  };
+  if (plan.request.repair && rollout.phase == rollout::Phase::kSucceeded &&
+      std::ranges::none_of(rollout.members, has_data))
+    out->set_retained_nothing(true);
+  if (std::ranges::count(rollout.members, rollout::Security::kUnknown,
+                         &rollout::MemberState::new_security) < std::ssize(rollout.members))
+    out->set_changes_security(true);
   out->set_cluster_health(rollout.health);
   out->set_changed_settings(ChangedSettings(rollout));
   for (const rollout::PendingUndo& undo : rollout.hooks.pending) {

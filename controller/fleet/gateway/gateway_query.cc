@@ -108,6 +108,12 @@ void Gateway::InspectProject(const std::string& host, const std::string& project
   }
   for (const rollout::RestoreVolume& restore : question.restores)
     *query.mutable_inspect_project()->add_planned_restores() = WireVerb(restore).restore_volume();
+  for (const PathError& error : question.path_errors) {
+    agent::v1::PathError* quoted = query.mutable_inspect_project()->add_path_errors();
+    quoted->set_service(error.service);
+    quoted->set_text(error.text);
+    quoted->set_own_directory(error.own_directory);
+  }
   AskForComparison(question.compared_services, query.mutable_inspect_project());
   AskAndRead(host, std::move(query), timeout,
              ReaderFor<rollout::ProjectView>(

@@ -41,9 +41,9 @@ struct CheckResult {
   bool not_checked = false;  // it could not run; also set if that blocks or was waived
   // Of kWaived: the subjects of the problems that the waiver covers. Empty: it covers all.
   std::vector<std::string> subjects = {};
-  // These three are described in drover.control.v1.CheckResult.
+  // These four are described in drover.control.v1.CheckResult.
   std::vector<CheckProblem> problems = {};
-  bool runs_later = false, needs_admin_certificate = false;
+  bool runs_later = false, needs_admin_certificate = false, needs_login = false;
   bool operator==(const CheckResult&) const = default;
 };
 
@@ -76,6 +76,7 @@ struct NodeBaseline {
   bool port_open = false;
   std::string cluster_name = {}, certificate_issuer = {};
   std::vector<std::string> plugins = {};
+  NodeAccess access = {};
   bool operator==(const NodeBaseline&) const = default;
 };
 
@@ -117,6 +118,8 @@ struct PlannedMember {
   std::string tracked_file = {};  // the file that gets its new image, if Git tracks that
   // A repair starts this container, because Compose would replace it with one of another image.
   std::string container = {};
+  bool recreates = false;          // a repair replaces its container, even if Compose would keep it
+  bool data_was_replaced = false;  // its container has other data mounted than a repair has tried
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -178,7 +181,9 @@ struct PlanRequest {
   // hop's version into to_version and where the way ends into final_version.
   bool follow_path = false;
   std::vector<std::string> via;  // versions to stop over at; empty: those that Drover knows
-  std::string final_version;     // empty: to_version
+  // Empty: to_version. For a repair, this and `image_pattern` are --to and --image of the upgrade
+  // that follows.
+  std::string final_version;
   // Do not pause before the last member of the old major version stops.
   bool accept_no_return = false;
   std::vector<Waiver> waivers = {};

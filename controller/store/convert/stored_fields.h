@@ -43,7 +43,7 @@ concept HasFields = requires {
 
 DROVER_STORED(rollout::CheckProblem, evidence, remedy)
 DROVER_STORED(rollout::CheckResult, id, title, verdict, evidence, remedy, waived_by, waived_reason,
-              not_checked, subjects, problems, runs_later, needs_admin_certificate)
+              not_checked, subjects, problems, runs_later, needs_admin_certificate, needs_login)
 DROVER_STORED(rollout::Waiver, check, reason, by)
 DROVER_STORED(rollout::MemberSpec, host, project, service, node)
 DROVER_STORED(rollout::CompanionSpec, host, project, service, image)
@@ -85,8 +85,10 @@ DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, rol
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
               restores_image, added, checks_start, home, baseline, no_return, needed_plugins,
-              tracked_file, container)
-DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins)
+              tracked_file, container, recreates, data_was_replaced)
+DROVER_STORED(rollout::NodeAccess, security, tls)
+DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins,
+              access)
 DROVER_STORED(rollout::KeptOut, rule, other, reason)
 DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
               verify_error)
@@ -114,10 +116,10 @@ DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, v
               node, unclean_stop, crashed, backup, aside, container, skipped, held, restoring,
               progress_mark, progress_at, wait, failure, attempts, late_stops, step_since,
               operated_at, join_error, booting, start_check, return_step, half_restored,
-              return_backup, watch)
+              return_backup, watch, new_security)
 DROVER_STORED(rollout::NodeWatch, serving_since, silent_since, retried_at, needs_restart,
               endpoint_was_down)
-DROVER_STORED(rollout::StartCheck, verdict, evidence)
+DROVER_STORED(rollout::StartCheck, verdict, evidence, remedy, has_started, needs_login)
 DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
 DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,
@@ -126,7 +128,7 @@ DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shard
 DROVER_STORED(rollout::PullImage, service, image, local, retain_as, restore)
 DROVER_STORED(rollout::SetImage, service, image, expect, along, or_leave)
 DROVER_STORED(rollout::RestoreFile, operation_id)
-DROVER_STORED(rollout::Kept, paths, image, image_id, in_file)
+DROVER_STORED(rollout::Kept, paths, image, image_id, in_file, data_was_replaced)
 DROVER_STORED(rollout::StopService, service, timeout, process, kept, by_engine)
 DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former)
 DROVER_STORED(rollout::DownProject, timeout)
