@@ -321,6 +321,12 @@ class Engine {
   virtual StatusOr<InlineFile> ReadContainerFile(const std::string& id,
                                                  const std::string& path) = 0;
   virtual Status StartContainer(const std::string& id) = 0;
+  // The exit code of `command` in a running container. Its output is discarded.
+  virtual StatusOr<int> RunInContainer(const std::string& /*id*/,
+                                       const std::vector<std::string>& /*command*/,
+                                       const CallLimits& /*limits*/) {
+    return Unavailable("the Engine does not run commands");
+  }
   // Kills it after `seconds`, or after its own timeout if that is negative. OK if it was stopped.
   virtual Status StopContainer(const std::string& id, int64_t seconds,
                                const CallLimits& limits) = 0;

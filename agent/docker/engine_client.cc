@@ -1,5 +1,3 @@
-#include <cstdlib>
-#include <filesystem>
 #include <optional>
 
 #include "agent/docker/create_container.h"
@@ -7,6 +5,7 @@
 #include "agent/docker/engine_api.h"
 #include "agent/docker/engine_guard.h"
 #include "agent/docker/engine_json.h"
+#include "agent/docker/exec.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/log_frames.h"
 #include "agent/docker/polled_signals.h"
@@ -248,6 +247,11 @@ class EngineClient final : public Engine {
         .status();
   }
 
+  StatusOr<int> RunInContainer(const std::string& id, const std::vector<std::string>& command,
+                               const CallLimits& limits) override {
+    return Exec(&api_, id, command, limits);
+  }
+
   Status RestartContainer(const std::string& id, Millis grace) override {
     const int64_t seconds = (grace.count() + 999) / 1000;
     return api_
@@ -420,31 +424,8 @@ class EngineClient final : public Engine {
 
 }  // namespace
 
-std::string CleanPath(const std::string& path) {
-  std::string clean = std::filesystem::path(path).lexically_normal().string();
-  if (clean.size() > 1 && clean.back() == '/') clean.pop_back();
-  return clean;
-}
-
-bool IsAnonymousVolume(const ContainerMount& mount) {
-  return mount.type == "volume" && mount.name.size() == 64 &&
-         mount.name.find_first_not_of("0123456789abcdef") == std::string::npos;
-}
-
 std::unique_ptr<Engine> MakeEngineClient(const std::string& socket_path) {
   return std::make_unique<EngineClient>(socket_path);
-}
-
-StatusOr<std::string> EngineSocketPath() {
-  const char* host = std::getenv("DOCKER_HOST");
-  const std::string text = host == nullptr ? "" : host;
-  if (text.empty()) return std::string("/var/run/docker.sock");
-  if (text.rfind("unix://", 0) != 0 || text.size() <= 7) {
-    return InvalidArgument(
-        "DOCKER_HOST is \"" + text +
-        "\", but the agent supports only a local Unix socket: set it to unix:///path or unset it");
-  }
-  return text.substr(7);
 }
 
 }  // namespace drover::agent

@@ -22,7 +22,7 @@ drover_fuzz_target(engine_guard drover_docker agent/docker/engine_guard.cc)
 drover_fuzz_target(image_editor drover_compose
   agent/compose/project/accounts.cc agent/compose/editing/image_editor.cc agent/compose/project/operator_environment.cc
   agent/compose/project/project_files.cc agent/compose/editing/traced_image.cc agent/compose/project/variables.cc agent/compose/project/yaml_lookup.cc
-  agent/docker/engine_client.cc agent/docker/image_reference.cc agent/policy/policy.cc
+  agent/docker/engine.cc agent/docker/image_reference.cc agent/policy/policy.cc
   common/base/files.cc common/base/status.cc common/crypto/hash.cc)
 drover_fuzz_target(node_metadata drover_volumes agent/volumes/node_metadata.cc)
 drover_fuzz_target(selector drover_base common/base/selector.cc common/base/status.cc)

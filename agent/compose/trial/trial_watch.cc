@@ -5,8 +5,10 @@
 
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/trial/trial_access.h"
 #include "agent/docker/listening_ports.h"
 #include "common/health/node_log.h"
+#include "common/health/node_verdict.h"
 
 namespace drover::agent {
 namespace {
@@ -27,6 +29,13 @@ bool LogsReadiness(const v1::TrialStart& verb, const std::vector<std::string>& l
   return health::LogsStart(log) || std::ranges::any_of(log, [&verb](const std::string& line) {
            return line.ends_with(verb.ready_text());
          });
+}
+
+uint32_t HttpPortOf(const v1::TrialStart& verb, const StatusOr<std::set<uint32_t>>& ports) {
+  for (const uint32_t port : ports.value_or(std::set<uint32_t>())) {
+    if (health::IsHttpPort(static_cast<int>(port))) return port;
+  }
+  return verb.port();
 }
 
 v1::TrialRun StartedTrial(bool uses_data, const std::vector<std::string>& log) {
@@ -54,7 +63,9 @@ std::optional<v1::TrialRun> TrialWatch::Check(const ContainerDetail& container, 
       if (now < *fatal_at_ + (health::RootCause(log).empty() ? kTrialCauseWait : kTrialExitWait))
         return std::nullopt;
     } else if ((ports.ok() && ports->contains(verb_.port())) || LogsReadiness(verb_, log)) {
-      return StartedTrial(UsesDataPaths(engine_, verb_, container.id), log);
+      v1::TrialRun run = StartedTrial(UsesDataPaths(engine_, verb_, container.id), log);
+      run.set_access(ProbeHttpAccess(engine_, container.id, HttpPortOf(verb_, ports)));
+      return run;
     } else if (now < until_) {
       return std::nullopt;
     }

@@ -1,0 +1,18 @@
+// Runs a command in a container.
+#ifndef DROVER_AGENT_DOCKER_EXEC_H_
+#define DROVER_AGENT_DOCKER_EXEC_H_
+
+#include <string>
+#include <vector>
+
+#include "agent/docker/engine_api.h"
+
+namespace drover::agent {
+
+// See Engine::RunInContainer.
+StatusOr<int> Exec(EngineApi* api, const std::string& id, const std::vector<std::string>& command,
+                   const CallLimits& limits);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_DOCKER_EXEC_H_
