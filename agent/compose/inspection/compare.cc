@@ -185,6 +185,9 @@ Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const Rea
                        parts_.engine);
   if (!files.ok()) return Annotate(files.status(), "the writable layer could not be read");
   AddDifferences(std::move(files->differences), service);
+  // Nothing is gained by keeping a container that the Engine cannot start.
+  service->mutable_comparison()->set_may_have_edits(files->may_have_edits &&
+                                                    container.error.empty());
   for (const std::string& path : files->added_at_startup)
     service->mutable_comparison()->add_added_at_startup(ValidUtf8(path));
   return OkStatus();

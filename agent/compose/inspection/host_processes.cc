@@ -12,7 +12,7 @@ namespace {
 
 // An entrypoint's duration, if the container runs no program with threads, or has stopped.
 constexpr Millis kShortStartup{2'000}, kLongStartup{60'000};
-// The Engine notes a container's start after its process has begun.
+// Docker before 27 notes a container's start after its process has begun, and later ones before.
 constexpr Millis kStartNotedWithin{10'000};
 
 std::vector<std::filesystem::path> EntriesOf(const std::string& directory) {
@@ -113,21 +113,26 @@ StatusOr<bool> RunsProject(const std::filesystem::path& process, const ProcessAr
 // A process keeps its start time across exec, but its further threads begin with the server.
 TimeRange LastStartup(const std::string& proc, const ContainerDetail& container,
                       const std::vector<ContainerProcess>& processes) {
+  constexpr Millis kClockTicks{20};
   const Time noted = container.started_at;
+  // What is older than the end of the previous run was written in that run.
+  Time from = noted - kShortStartup;
+  if (container.finished_at < noted) from = std::max(from, container.finished_at);
   const std::vector<Millis> init = ThreadStarts(proc, container.pid);
-  if (init.empty() || processes.empty()) return {noted - kShortStartup, noted + kLongStartup};
-  TimeRange range{BootTime() + init.front(), BootTime() + init.front()};
-  // The clock was set since.
-  if (range.from > noted || range.from < noted - kStartNotedWithin)
-    range = {noted - kShortStartup, noted};
+  if (init.empty() || processes.empty()) return {from, noted + kLongStartup, /*is_estimate=*/true};
+  Time began = BootTime() + init.front();
+  if (std::chrono::abs(began - noted) > kStartNotedWithin) {
+    began = noted;  // the clock was set since
+  } else {
+    from = began;
+  }
   std::vector<Millis> server;
   for (const ContainerProcess& process : processes) {
     std::vector<Millis> threads = ThreadStarts(proc, process.pid);
     if (threads.size() > server.size()) server = std::move(threads);
   }
-  if (server.size() < 2) return {range.from, noted + kShortStartup};
-  constexpr Millis kClockTicks{20};
-  return {range.from, range.until + (server[1] - init.front()) + kClockTicks};
+  if (server.size() < 2) return {from, noted + kShortStartup};
+  return {from, began + (server[1] - init.front()) + kClockTicks};
 }
 
 StatusOr<std::vector<int64_t>> ForegroundCompose(const std::string& proc,

@@ -11,6 +11,7 @@ namespace drover::agent {
 
 struct TimeRange {
   Time from{}, until{};
+  bool is_estimate = false;
   bool Contains(Time time) const { return from <= time && time <= until; }
 };
 

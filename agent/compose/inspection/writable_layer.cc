@@ -56,7 +56,7 @@ class WritableLayer {
       const std::string top = AddedDirectory(path);
       if (discarded.contains(top) && (discarded.at(top) || !essential)) continue;
       if (essential || ++others <= kMostOtherFilesExamined) {
-        DROVER_ASSIGN_OR_RETURN(const bool kept, ComesBack(path, change));
+        DROVER_ASSIGN_OR_RETURN(const bool kept, ComesBack(path, change, essential));
         if (kept && essential && change == FileChange::kAdded && added.size() < kMostStartupPaths)
           added.insert(top);
         if (kept) continue;
@@ -64,7 +64,7 @@ class WritableLayer {
       discarded[top] = essential;
     }
     for (const auto& [path, essential] : discarded) added.erase(path);
-    return LayerChanges{Report(discarded), std::move(added)};
+    return LayerChanges{Report(discarded), std::move(added), may_have_edits_};
   }
 
  private:
@@ -106,7 +106,7 @@ class WritableLayer {
     return stat.ok() && stat->bytes == std::filesystem::file_size(copy, error);
   }
 
-  StatusOr<bool> ComesBack(const std::string& path, FileChange change) const {
+  StatusOr<bool> ComesBack(const std::string& path, FileChange change, bool essential) {
     if (std::chrono::steady_clock::now() > question_.deadline) {
       return DeadlineExceeded("there was no time to examine its " +
                               std::to_string(changes_.size()) + " entries");
@@ -119,9 +119,11 @@ class WritableLayer {
     DROVER_RETURN_IF_ERROR(stat.status());
     if (stat->directory && !deleted) return true;  // it holds no changed file
     const bool copied_in = stat->whole_second && !whole_seconds_;
-    if (!copied_in && (first_startup_.Contains(stat->modified) ||
-                       question_.last_startup.Contains(stat->modified)))
+    if (!copied_in && first_startup_.Contains(stat->modified)) return true;
+    if (!copied_in && question_.last_startup.Contains(stat->modified)) {
+      may_have_edits_ = may_have_edits_ || (essential && question_.last_startup.is_estimate);
       return true;
+    }
     if (change != FileChange::kChanged) return false;
     // Only the owner or the mode differs from the image.
     const StatusOr<FileStat> original = engine_->StatFile(question_.next.stand_in, path);
@@ -163,6 +165,7 @@ class WritableLayer {
   std::set<std::string> markers_;
   TimeRange first_startup_{Time::max(), Time{}};
   bool whole_seconds_ = false;  // the file system keeps no finer times
+  bool may_have_edits_ = false;
 };
 
 }  // namespace

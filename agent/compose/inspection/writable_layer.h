@@ -23,6 +23,7 @@ struct LayerQuestion {
 struct LayerChanges {
   std::vector<v1::Difference> differences;
   std::set<std::string> added_at_startup;  // see v1::Comparison
+  bool may_have_edits = false;             // likewise
 };
 
 // The differences leave out what the entrypoint wrote, since it writes that again. Reads no file's

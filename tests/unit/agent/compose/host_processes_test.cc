@@ -1,6 +1,8 @@
 #include "agent/compose/inspection/host_processes.h"
 #include <gmock/gmock.h>
+#include <unistd.h>
 #include <algorithm>
+#include <ctime>
 #include "tests/unit/agent/compose/temp_folder.h"
 
 namespace drover::agent {
@@ -31,6 +33,32 @@ TEST(ForegroundCompose, FindsOnlyAnAttachedUpOfTheProject) {
               testing::UnorderedElementsAre(1, 2, 3, 8));
   container.pid = 99;
   EXPECT_FALSE(ForegroundCompose(root.At("proc"), project, container).ok());
+}
+
+TEST(LastStartup, DoesNotIncludeThePreviousRun) {
+  const TempFolder root;
+  timespec up{};
+  clock_gettime(CLOCK_BOOTTIME, &up);
+  const Time now = SystemClock().Now();
+  const int64_t ticks = sysconf(_SC_CLK_TCK),
+                start = (up.tv_sec * ticks) + (up.tv_nsec * ticks / 1'000'000'000);
+  for (const int64_t thread : {0, 1}) {
+    root.Write("7/task/" + std::to_string(thread) + "/stat",
+               "7 (java) S 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 " +
+                   std::to_string(start + (thread * ticks)));
+  }
+  ContainerDetail container;
+  container.pid = 7;
+  // Since Docker 27, the start is noted before the process begins.
+  container.started_at = now - Millis(300);
+  container.finished_at = now - Millis(500);
+  const Time edited = now - Millis(1000);
+  const TimeRange observed = LastStartup(root.path(), container, {{.pid = 7, .name = "java"}});
+  EXPECT_FALSE(observed.Contains(edited));
+  EXPECT_TRUE(observed.Contains(now + Millis(900)));
+  const TimeRange estimated = LastStartup(root.path(), container, {});
+  EXPECT_FALSE(estimated.Contains(edited));
+  EXPECT_TRUE(estimated.is_estimate);
 }
 
 }  // namespace
