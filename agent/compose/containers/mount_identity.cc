@@ -138,6 +138,15 @@ void MountIdentity::Remember(const ContainerDetail& container) {
   stopped_[{container.id, container.started_at}] = std::move(directories);
 }
 
+void MountIdentity::RememberPaths(ContainerDetail container) {
+  {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    stopped_.erase({container.id, container.started_at});
+  }
+  container.pid = 0;
+  Remember(container);
+}
+
 std::vector<ContainerMount> MountIdentity::OfStopped(const ContainerDetail& container) const {
   std::vector<ContainerMount> mounts = container.mounts;
   const std::lock_guard<std::mutex> lock(mutex_);

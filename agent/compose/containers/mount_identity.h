@@ -30,6 +30,8 @@ class MountIdentity {
   MountsInUse Of(const ContainerDetail& container) const;
   // Call before stopping `container`: the kernel forgets its mounts when it exits.
   void Remember(const ContainerDetail& container);
+  // The same, but takes the directories that its paths lead to now for the mounted ones.
+  void RememberPaths(ContainerDetail container);
   // The path that Docker resolves at each start; empty if there is none.
   std::string HostPath(const ContainerMount& mount) const;
 

@@ -74,12 +74,14 @@ Status StopOperations::ComesBack(const Job& job, const Prepared& prepared, const
   pull.deadline = std::min(job.deadline, std::chrono::steady_clock::now() + kPullBeforeStop);
   DROVER_RETURN_IF_ERROR(
       parts_.images->PullExtraImages(pull, prepared, verb.service(), verb.kept().image()));
-  parts_.mounts->Remember(now);
+  const bool is_replaced = verb.kept().data_was_replaced();
+  is_replaced ? parts_.mounts->RememberPaths(now) : parts_.mounts->Remember(now);
   DROVER_RETURN_IF_ERROR(
       RecordDataDirectories(parts_.state_dir, parts_.engine, *parts_.mounts, now, verb.kept()));
   const auto next = config->services.find(verb.service());
   if (next == config->services.end()) return OkStatus();
-  DROVER_RETURN_IF_ERROR(KeepsPlaces(verb.service(), parts_.mounts->Of(now).mounts,
+  DROVER_RETURN_IF_ERROR(KeepsPlaces(verb.service(),
+                                     is_replaced ? now.mounts : parts_.mounts->Of(now).mounts,
                                      NextMounts(now, next->second), verb.kept().paths()));
   DROVER_RETURN_IF_ERROR(KeepsFileImage(verb.service(), verb.kept(), next->second.image));
   const std::string& image = verb.kept().image().empty() ? next->second.image : verb.kept().image();
@@ -130,6 +132,7 @@ StatusOr<v1::OperationEnd> StopOperations::Stop(const Job& job, const Prepared& 
   if (!Runs(found->state)) {
     DROVER_ASSIGN_OR_RETURN(const ContainerDetail stopped,
                             parts_.engine->InspectContainer(found->id));
+    if (verb.kept().data_was_replaced()) parts_.mounts->RememberPaths(stopped);
     end.mutable_stop_service()->set_container_id(stopped.id);
     end.mutable_stop_service()->set_exit_code(stopped.exit_code);
     end.mutable_stop_service()->set_was_stopped(true);

@@ -64,6 +64,18 @@ TEST_F(MountIdentityTest, AMovedSymlinkIsReportedAndNothingStops) {
   EXPECT_EQ(Called("stop"), 0u);
 }
 
+TEST_F(MountIdentityTest, ARepairTakesTheDirectoryThatThePathLeadsTo) {
+  Link("release 2");
+  v1::Query query;
+  query.mutable_inspect_project()->set_project("lab");
+  v1::StartOperation order = StopOrder();
+  v1::Kept& kept = *order.mutable_verb()->mutable_stop_service()->mutable_kept();
+  kept.add_paths("/data");
+  kept.set_data_was_replaced(true);
+  EXPECT_EQ(Run(order).error().message(), "");
+  EXPECT_THAT(verbs_->Answer(query).DebugString(), ::testing::Not(HasSubstr("release 1")));
+}
+
 TEST_F(MountIdentityTest, TheDirectoryOfANamedVolumeCanBeReplacedToo) {
   folder_.Write("volume/_data/empty", "");
   engine_.containers[0].mounts = {{"volume", "data", folder_.At("volume/_data"), "/data"}};
