@@ -32,8 +32,8 @@ void AddDashboardsItems(const State& state, Result* result) {
       const ItemText text{
           "cluster " + name + " dashboards " + fault.place, name + ": " + fault.summary,
           fault.cause + (fault.cause.empty() ? "" : "\n") + fault.remedy, fault.command};
-      AddItem(pb::ATTENTION_KIND_CLUSTER_DASHBOARDS_UNHEALTHY, pb::SEVERITY_WARNING, text, Time(),
-              result)
+      AddItem(pb::ATTENTION_KIND_CLUSTER_DASHBOARDS_UNHEALTHY,
+              fault.is_starting ? pb::SEVERITY_UNKNOWN : pb::SEVERITY_WARNING, text, Time(), result)
           .add_clusters(name);
     }
     const auto mismatch =

@@ -32,6 +32,7 @@ DashboardsLogLine ParseDashboardsLine(const std::string& line) {
 void ParseDashboardsLog(const std::vector<std::string>& log, health::DashboardsRun* run) {
   for (const std::string& text : log) {
     const auto [tags, message] = ParseDashboardsLine(text);
+    RE2::PartialMatch(message, R"(OpenSearch Dashboards \(v(\d+\.\d+\.\d+)\))", &run->version);
     if (health::ContainsAny(tags, {"error", "fatal", "FATAL"})) {
       run->message = message;
     } else if (tags.find("warning") != std::string::npos) {
@@ -47,6 +48,9 @@ void ParseDashboardsLog(const std::vector<std::string>& log, health::DashboardsR
 health::DashboardsRun DescribeDashboards(Engine* engine, const ContainerDetail& container,
                                          const ProbeResult& answer) {
   health::DashboardsRun run{answer.status_code, answer.red.has_value(), answer.red.value_or("")};
+  if (const auto label = container.labels.find("org.label-schema.version");
+      !run.IsReady() && label != container.labels.end())
+    RE2::FullMatch(label->second, R"((\d+\.\d+\.\d+))", &run.version);
   if (!run.IsReady() && !run.red) {
     // The runs of a restart policy belong to one start, and may have left the cause.
     const Time since = container.restart_count > 0 ? container.finished_at - std::chrono::minutes(1)
@@ -68,6 +72,7 @@ void FillDashboardsRun(const health::DashboardsRun& run, v1::DashboardsRun* to) 
   to->set_awaited_index(run.awaited_index);
   if (run.last_exit_code) to->set_last_exit_code(*run.last_exit_code);
   to->set_files_edited(run.files_edited);
+  to->set_version(run.version);
 }
 
 }  // namespace drover::agent

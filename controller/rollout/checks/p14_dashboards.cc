@@ -70,6 +70,7 @@ Finding RunP14(const CheckInput& in) {
   }
   std::vector<Problem> faults;
   for (const DashboardsFault& fault : FindDashboardsFaults(in.spec, in.world)) {
+    if (fault.is_starting) continue;
     faults.push_back({fault.summary + (fault.cause.empty() ? "" : ": " + fault.cause),
                       "fix that first, unless the upgrade is the fix. To see how: drover repair " +
                           in.spec.name + " --dry-run"});

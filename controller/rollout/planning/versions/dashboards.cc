@@ -56,7 +56,11 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashb
                  std::vector<DashboardsMismatch>* found) {
   const auto& [service, view, is_companion] = dashboards;
   const Version nodes = *LowestVersion(world.cluster);
-  const std::string& image = view->container->image;
+  std::string image = view->container->image;
+  // A tag such as 2 or latest does not say which version it is.
+  if (const auto& run = view->container->dashboards;
+      run && !run->version.empty() && !ParseVersionTag(image))
+    image = WithTag(image, run->version);
   const std::optional<Version> runs = OtherVersionInTag(image, nodes);
   if (!runs || !(is_companion ? IsDashboards(image) : IsOfficialDashboards(image))) return;
   DashboardsMismatch& mismatch = found->emplace_back();
@@ -74,7 +78,7 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashb
     mismatch.command += " --from-files";
   }
   if (const auto named = ParseVersionTag(view->image);
-      named && IsSameMinor(named->version, nodes) && view->image != image &&
+      named && IsSameMinor(named->version, nodes) && view->image != view->container->image &&
       !view->compose.empty()) {
     mismatch.text.erase(std::min(mismatch.text.find(';'), mismatch.text.size()));
     mismatch.text += "; its Compose file already names " + ParseImage(view->image).tag;
@@ -143,11 +147,12 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
          spec.rules.join_timeout});
     std::vector<DashboardsMismatch> mismatch;
     AddMismatch(spec, world, one, &mismatch);
-    const bool is_explained = health.cause == health::Cause::kNotReady && !mismatch.empty() &&
-                              !mismatch.front().only_patch;
+    const bool is_starting = health.state == health::State::kStarting;
+    const bool is_explained = (is_starting || health.cause == health::Cause::kNotReady) &&
+                              !mismatch.empty() && !mismatch.front().only_patch;
     const bool may_recover = run.red && health.cause == health::Cause::kNotReady &&
                              world.at - last_start < kRedAfterNodeStart;
-    if (!health.HasFault() || is_explained || may_recover) continue;
+    if ((!health.HasFault() && !is_starting) || is_explained || may_recover) continue;
     const MemberSpec& place = one.place;
     DashboardsFault fault{Place(place), place.service + "@" + place.host + " " + health.what,
                           health.root_cause, "After a fix, run on " + place.host + ":",
@@ -157,6 +162,10 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
           "After a fix in its Compose file, recreate it with Compose. After another fix, run on " +
           place.host + ":";
       fault.command = "docker restart " + ShellWord(container.name);
+    }
+    if (is_starting) {
+      fault.summary = place.service + "@" + place.host + " is not ready yet";
+      fault.is_starting = true;
     }
     if (run.migrating || fault.cause.empty()) {
       fault.remedy = "To read its log:";

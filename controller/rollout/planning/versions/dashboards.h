@@ -26,6 +26,7 @@ struct DashboardsFault {
   std::string place;  // HOST/PROJECT/SERVICE
   std::string summary, cause;
   std::string remedy, command;  // the first leads to the second
+  bool is_starting = false;     // it may yet become ready
 };
 
 // Of the same services, at `world.at`, for a cluster that answers.

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -54,6 +55,24 @@ TEST(P14Test, OneThatNobodyNamedIsAWarning) {
   dashboards.image = "registry/opensearch-dashboards:2.19.1";
   Project(world, "h1").services.push_back(dashboards);
   ExpectWarns(RunOne("P14", world, HealthySpec(), To("3.8.0")), "h1/search/dash");
+}
+
+TEST(DashboardsTest, OneThatIsNotReadySaysSoOrNamesItsVersion) {
+  World world = At("2.17.1");
+  ServiceView& dashboards = Project(world, "h1").services.emplace_back();
+  dashboards.name = "dashboards";
+  ContainerView& container = dashboards.container.emplace();
+  dashboards.image = container.image = "registry/opensearch-dashboards:2";
+  container.state = "running";
+  container.started_at = world.at;
+  container.dashboards = {.status_code = 503};
+  const ClusterSpec spec = WithDashboards("registry/opensearch-dashboards:{version}");
+  ASSERT_EQ(FindDashboardsFaults(spec, world).size(), 1U);
+  EXPECT_EQ(FindDashboardsFaults(spec, world)[0].summary, "dashboards@h1 is not ready yet");
+  container.dashboards->version = "2.19.4";
+  EXPECT_TRUE(FindDashboardsFaults(spec, world).empty());
+  ASSERT_EQ(FindDashboardsMismatches(spec, world).size(), 1U);
+  EXPECT_TRUE(FindDashboardsMismatches(spec, world)[0].command.ends_with(" --to 2.19.4"));
 }
 
 }  // namespace
