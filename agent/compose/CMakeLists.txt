@@ -8,6 +8,7 @@ drover_room(drover_compose
     containers/guarded_compose.cc
     containers/mount_identity.cc
     containers/next_container.cc
+    containers/path_faults.cc
     containers/settle.cc
     containers/stopped_folder.cc
     containers/temporary_container.cc
@@ -56,6 +57,7 @@ drover_room(drover_compose
     operations/verb_volume.cc
     operations/volume_preview.cc
     rehearsal/rehearsals.cc
+    trial/trial_access.cc
     trial/trial_memory.cc
     trial/trial_mounts.cc
     trial/trial_watch.cc

@@ -4,6 +4,7 @@
 
 #include "agent/compose/containers/container_variable.h"
 #include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/path_faults.h"
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/inspection/find_processes.h"
 #include "agent/compose/inspection/host_reporter.h"
@@ -154,6 +155,26 @@ void ProjectInspector::AddContainerFacts(const v1::InspectProject& query,
   }
 }
 
+void ProjectInspector::AddNodeFacts(const v1::InspectProject& query, const ReadWay& way,
+                                    const NodeService& node, v1::Service* service) {
+  if (std::ranges::count(query.diagnosed_services(), node.name) > 0) {
+    v1::NodeFacts& facts = *service->mutable_node();
+    facts = ReadNodeFacts(parts_.engine, parts_.proc, node);
+    for (const std::string& word : ComposeCommandOf(parts_.compose, way.place))
+      facts.add_compose(word);
+    if (node.container) {
+      const std::string held =
+          PlaceOf(parts_.mounts->Of(*node.container).mounts, facts.data_path());
+      if (held != PlaceOf(node.container->mounts, facts.data_path()))
+        facts.set_mounted_directory(ValidUtf8(held));
+    }
+  }
+  AddFaultsOfErrors(parts_.engine, query, node, service);
+  if (!node.container || std::ranges::count(query.compared_services(), node.name) == 0) return;
+  AddLostMounts(parts_.proc, *node.container, node.config.mounts, service->mutable_path_faults());
+  AddNextCertificates(parts_.engine, node, service->mutable_comparison());
+}
+
 void ProjectInspector::AddServiceFacts(const v1::InspectProject& query, const HostScan& scan,
                                        const ProjectView& view, v1::Service* service) {
   StatusOr<ContainerDetail> container = NotFound("no container");
@@ -170,20 +191,17 @@ void ProjectInspector::AddServiceFacts(const v1::InspectProject& query, const Ho
   AddEnvironment(query, resolved ? &config->second->services.at(service->name()) : nullptr,
                  container, service);
   service->set_containers(scan.CountOf(query.project(), service->name()));
-  const ReadWay* way = WayOf(view.ways, service->name());
-  if (resolved && way != nullptr &&
-      std::ranges::count(query.diagnosed_services(), service->name()) > 0) {
-    v1::NodeFacts& facts = *service->mutable_node();
-    facts = ReadNodeFacts(parts_.engine, parts_.proc,
-                          {service->name(), config->second->services.at(service->name()),
-                           *way->files, container.ok() ? std::optional(*container) : std::nullopt});
-    for (const std::string& word : ComposeCommandOf(parts_.compose, way->place))
-      facts.add_compose(word);
-  }
   if (!resolved) return;
+  const ReadWay* way = WayOf(view.ways, service->name());
+  const ResolvedService& next = config->second->services.at(service->name());
+  if (way != nullptr) {
+    AddNodeFacts(query, *way,
+                 {service->name(), next, *way->files,
+                  container.ok() ? std::optional(*container) : std::nullopt},
+                 service);
+  }
   if (container.ok()) container->mounts = parts_.mounts->Of(*container).mounts;
   if (way != nullptr && AsksAboutVolume(query, service->name())) {
-    const ResolvedService& next = config->second->services.at(service->name());
     const ContainerDetail mounted = container.value_or(ConfiguredContainer(service->name(), next));
     parts_.preview_volumes(query, mounted,
                            DataPathOf(parts_.engine, {service->name(), next, *way->files, mounted}),

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/path_faults.h"
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/node_runs.h"
@@ -18,6 +19,10 @@
 #include "agent/docker/listening_ports.h"
 #include "agent/volumes/node_metadata.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
+#include "common/crypto/crypto.h"
+#include "common/health/node_log.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -89,6 +94,11 @@ Status AddDataDirectory(Engine* engine, const NodeService& node, const std::stri
   return KeepsPlaces(node.name, container.mounts, NextMounts(container, node.config), paths);
 }
 
+std::string UserOfNode(Engine* engine, const NodeService& node) {
+  if (!node.config.user.empty()) return node.config.user;
+  return engine->InspectImage(node.config.image).value_or(ImageDetail()).user;
+}
+
 void AddLastExit(Engine* engine, const ContainerDetail& container, v1::NodeFacts* facts) {
   const LastExit last = ReadLastExit(engine, container);
   if (last.code) facts->set_exit_code(*last.code);
@@ -120,8 +130,7 @@ v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeS
   facts.set_env_file(ValidUtf8(node.files.env_file));
   facts.set_password_variable(AdminPasswordVariable(node.files, node.name));
   facts.set_heap_bytes(HeapIn(settings["OPENSEARCH_JAVA_OPTS"].value));
-  const ImageDetail image = engine->InspectImage(node.config.image).value_or(ImageDetail());
-  facts.set_user(ValidUtf8(node.config.user.empty() ? image.user : node.config.user));
+  facts.set_user(ValidUtf8(UserOfNode(engine, node)));
   // Any other container may have the ports itself.
   if (!node.container || node.container->state == "exited" || node.container->state == "created") {
     const std::map<uint32_t, std::string> taken = FindTakenPorts(engine, node.config.ports);
@@ -146,6 +155,44 @@ v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeS
   if (!facts.listens()) AddLastExit(engine, container, &facts);
   AddLog(engine, container, &facts);
   return facts;
+}
+
+void AddFaultsOfErrors(Engine* engine, const v1::InspectProject& query, const NodeService& node,
+                       v1::Service* service) {
+  const auto add = [&](const std::string& errors, const std::string& own_directory) {
+    if (errors.empty()) return;
+    const auto mounts = NextMounts(node.container.value_or(ContainerDetail()), node.config);
+    AddPathFaults(engine, {mounts, UserOfNode(engine, node), {own_directory}}, errors,
+                  service->mutable_path_faults());
+  };
+  const v1::NodeFacts& facts = service->node();
+  add(Joined(health::ErrorLines({facts.log().begin(), facts.log().end()}), "\n"),
+      facts.data_path());
+  for (const v1::PathError& error : query.path_errors()) {
+    if (error.service() == node.name) add(error.text(), error.own_directory());
+  }
+}
+
+void AddNextCertificates(Engine* engine, const NodeService& node, v1::Comparison* comparison) {
+  constexpr size_t kLargestCertificate = size_t{1} << 20;
+  const ContainerDetail next = ConfiguredContainer(node.name, node.config);
+  std::filesystem::path directory = std::filesystem::path(kNodeHome) / "config";
+  for (const ContainerMount& mount : next.mounts) {
+    const std::filesystem::path path = mount.destination;
+    if (path.filename() == "opensearch.yml") directory = path.parent_path();
+  }
+  WrittenSettings settings = NodeSettings(node);
+  for (const std::string layer : {"http", "transport"}) {
+    const std::string& name = settings["plugins.security.ssl." + layer + ".pemcert_filepath"].value;
+    const auto path = FolderAt(engine, next, CleanPath(directory / name), /*to_change=*/false);
+    if (name.empty() || !path.ok() || !IsFile(*path)) continue;
+    const auto read = crypto::ReadCertificate(ReadFile(*path, kLargestCertificate).value_or(""));
+    if (!read.ok()) continue;
+    v1::CertificateFile& certificate = *comparison->add_certificates();
+    certificate.set_layer(layer);
+    certificate.set_host_path(ValidUtf8(*path));
+    *certificate.mutable_expires_at() = ToTimestamp(read->not_after);
+  }
 }
 
 }  // namespace drover::agent

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "agent/compose/project/project_catalog.h"
-#include "drover/agent/v1/host.pb.h"
+#include "drover/agent/v1/gateway.pb.h"
 
 namespace drover::agent {
 
@@ -21,6 +21,13 @@ struct NodeService {
 std::string DataPathOf(Engine* engine, const NodeService& node);
 
 v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeService& node);
+
+// For the errors of its last run and for those that `query` quotes.
+void AddFaultsOfErrors(Engine* engine, const v1::InspectProject& query, const NodeService& node,
+                       v1::Service* service);
+
+// Only PEM files that a mounted opensearch.yml or the environment names.
+void AddNextCertificates(Engine* engine, const NodeService& node, v1::Comparison* comparison);
 
 }  // namespace drover::agent
 

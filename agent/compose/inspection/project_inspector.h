@@ -10,6 +10,7 @@
 #include "agent/compose/inspection/container_comparer.h"
 #include "agent/compose/inspection/edit_preview.h"
 #include "agent/compose/inspection/image_inspector.h"
+#include "agent/compose/inspection/node_facts.h"
 #include "agent/compose/inspection/node_runs.h"
 #include "agent/compose/project/project_catalog.h"
 
@@ -41,6 +42,8 @@ class ProjectInspector {
   StatusOr<v1::FoundProcesses> Search(const v1::FindProcesses& query);
 
  private:
+  void AddNodeFacts(const v1::InspectProject& query, const ReadWay& way, const NodeService& node,
+                    v1::Service* service);
   void AddServiceFacts(const v1::InspectProject& query, const HostScan& scan,
                        const ProjectView& view, v1::Service* service);
   void AddContainerFacts(const v1::InspectProject& query, v1::Container* container);

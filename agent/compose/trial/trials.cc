@@ -8,6 +8,7 @@
 #include "agent/compose/containers/definition.h"
 #include "agent/compose/containers/dry_run_up.h"
 #include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/path_faults.h"
 #include "agent/compose/containers/settle.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/editing/variables_after_edit.h"
@@ -20,7 +21,9 @@
 #include "agent/docker/create_request.h"
 #include "agent/docker/image_store.h"
 #include "common/base/log.h"
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
+#include "common/health/node_log.h"
 #include "common/rpc/proto_time.h"
 
 namespace drover::agent {
@@ -171,6 +174,14 @@ StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& defin
   if (const Status cleared = Clear(); !cleared.ok()) LogWarning("trial", Message(cleared));
   if (!run.ok()) return run;
   for (const std::string& part : omitted) run->add_omitted(ValidUtf8(part));
+  std::string user = FieldOf(definition.fields, {"Config", "User"});
+  if (user.empty()) user = parts_.engine->InspectImage(image_id).value_or(ImageDetail()).user;
+  // The data of a rollback is not the directory that is mounted now.
+  if (!verb.empty_data()) {
+    AddPathFaults(parts_.engine, {definition.mounts, user, data.paths},
+                  Joined(health::ErrorLines({run->log().begin(), run->log().end()}), "\n"),
+                  run->mutable_path_faults());
+  }
   run->set_memory_limit_bytes(limit);
   run->set_heap_bytes(memory.heap_bytes);
   run->set_small_heap(!memory.java_options.empty());

@@ -4,7 +4,7 @@ drover_test(compose_test unit
     examine_test.cc foresee_test.cc image_editor_test.cc image_refusals_test.cc leftovers_test.cc looks_test.cc outcome_test.cc
     compare_test.cc containment_test.cc hook_runner_test.cc host_processes_test.cc local_images_test.cc mount_identity_test.cc
     project_files_test.cc public_projects_test.cc reads_test.cc rehearsals_test.cc shared_version_test.cc shell_variables_test.cc
-    node_runs_test.cc signal_relay_test.cc trial_test.cc variables_test.cc verbs_test.cc volume_verbs_test.cc way_back_test.cc
+    node_runs_test.cc path_faults_test.cc signal_relay_test.cc trial_test.cc variables_test.cc verbs_test.cc volume_verbs_test.cc way_back_test.cc
   DEPENDS drover_compose)
 drover_test(dashboards_probe_test unit
   SOURCES dashboards_probe_test.cc ${PROJECT_SOURCE_DIR}/tests/unit/opensearch/http_server.cc
