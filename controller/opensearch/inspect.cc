@@ -163,6 +163,18 @@ std::map<std::string, rollout::StartView> ReadStarts(const nlohmann::json& answe
   return starts;
 }
 
+// The plugin may be installed but disabled, and its settings are hidden.
+rollout::Security ReadSecurity(RestClient& client, const rollout::ClusterObservation& seen) {
+  using enum rollout::Security;
+  const auto lacks_plugin = [](const rollout::NodeView& node) {
+    return node.plugins && !node.plugins->contains("opensearch-security");
+  };
+  if (std::ranges::all_of(seen.nodes, lacks_plugin)) return kOff;
+  const StatusOr<RestAnswer> answer = client.Call({.path = "/_plugins/_security/health"});
+  if (!answer.ok() || answer->status >= 500) return kUnknown;
+  return Text(At(ParseJson(answer->body), {"status"})) == "UP" ? kOn : kOff;
+}
+
 }  // namespace
 
 std::optional<bool> IsAdmin(RestClient& client) {
@@ -183,6 +195,7 @@ Inspection InspectCluster(RestClient& client, const rollout::ClusterObservation&
   inspection.nmslib_indices = FindNmslib(client, seen);
   inspection.nmslib_templates = FindNmslibTemplates(client);
   inspection.analysis_files = TestAnalysisFiles(client, seen);
+  inspection.security = ReadSecurity(client, seen);
   if (client.spec().tls.client_certificate.empty()) return inspection;
   inspection.admin = IsAdmin(client);
   inspection.certificates =

@@ -224,8 +224,10 @@ std::vector<rollout::EndpointView> ReadIdentities(
       view = ParseIdentity(ParseJson(identity->body));
     }
     view.url = client.endpoints().url(i);
-    view.certificate_ends = client.CertificateEnds(i);
-    view.certificate_issuer = client.CertificateIssuer(i);
+    const EndpointConnections::Seen seen = client.connections().SeenAt(i);
+    view.certificate_ends = seen.certificate_ends;
+    view.certificate_issuer = seen.certificate_issuer;
+    view.other_scheme = seen.other_scheme;
     if (view.error.empty()) client.endpoints().SetNodeName(i, view.node_name);
     views.push_back(std::move(view));
   }

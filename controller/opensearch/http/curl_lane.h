@@ -33,6 +33,7 @@ struct Transfer {
   bool spare = false;
   // If it returns true for the HTTP status, the transfers that have not ended are abandoned.
   bool (*ends_run)(long status) = nullptr;
+  bool other_scheme = false;  // the caller's own note
 
   int curl_code = 0;              // CURLcode; 0 where an answer came
   std::string curl_detail;        // libcurl's own words

@@ -8,14 +8,12 @@
 #include "common/base/quoting.h"
 #include "controller/opensearch/http/refusal.h"
 #include "controller/opensearch/http/transfer_failure.h"
-#include "controller/opensearch/http/tunnel_routing.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_nodes.h"
 
 namespace drover::opensearch {
 namespace {
 
-constexpr size_t kMaxIdleLanes = 8;
 constexpr size_t kQuotedBytes = 200;
 
 const RestRequest& IdentityRequest() {
@@ -103,7 +101,8 @@ RestClient::RestClient(rollout::ClusterSpec spec, RestOptions options,
     : spec_(std::move(spec)),
       options_(options),
       transport_(std::move(transport)),
-      endpoints_(spec_.endpoints, options.endpoint_memory) {}
+      endpoints_(spec_.endpoints, options.endpoint_memory),
+      connections_(spec_, options.tunnels, options.answer_limit) {}
 
 void RestClient::Bind(const rollout::ClusterIdentity& identity) {
   const std::lock_guard<std::mutex> lock(mutex_);
@@ -296,57 +295,8 @@ void RestClient::RunByTransport(std::vector<Transfer>& transfers) {
   }
 }
 
-void RestClient::RunOn(CurlLane& lane, const ConnectionSettings& settings,
-                       std::vector<Transfer>& transfers) {
-  if (options_.tunnels == nullptr || !rollout::UsesAgents(spec_)) {
-    return lane.Run(settings, options_.answer_limit, transfers);
-  }
-  RunThroughAgents(*options_.tunnels, spec_, lane, settings, options_.answer_limit, transfers);
-}
-
 void RestClient::Run(const ConnectionSettings& settings, std::vector<Transfer>& transfers) {
-  if (transport_ != nullptr) return RunByTransport(transfers);
-  std::unique_ptr<CurlLane> lane;
-  {
-    const std::lock_guard<std::mutex> lock(mutex_);
-    if (!idle_lanes_.empty()) {
-      lane = std::move(idle_lanes_.back());
-      idle_lanes_.pop_back();
-    }
-  }
-  if (!lane) lane = std::make_unique<CurlLane>();
-  const std::vector<Transfer> unsent = transfers;
-  RunOn(*lane, settings, transfers);
-  // One broken connection does not mean that the node is down, and it may be the only endpoint.
-  for (size_t i = 0; i < transfers.size() && std::ranges::none_of(transfers, EndsRun); ++i) {
-    if (unsent[i].method != "GET" || unsent[i].fresh_connection || !WasCutOff(transfers[i]))
-      continue;
-    std::vector<Transfer> again = {unsent[i]};
-    again[0].fresh_connection = true;
-    RunOn(*lane, settings, again);
-    if (again[0].curl_code != 0) break;
-    transfers[i] = std::move(again[0]);
-  }
-  const std::lock_guard<std::mutex> lock(mutex_);
-  for (const Transfer& transfer : transfers) {
-    if (transfer.certificate_ends) {
-      certificate_ends_[transfer.endpoint] = *transfer.certificate_ends;
-      certificate_issuers_[transfer.endpoint] = transfer.certificate_issuer;
-    }
-  }
-  if (idle_lanes_.size() < kMaxIdleLanes) idle_lanes_.push_back(std::move(lane));
-}
-
-std::optional<Time> RestClient::CertificateEnds(size_t endpoint) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  const auto found = certificate_ends_.find(endpoint);
-  if (found == certificate_ends_.end()) return std::nullopt;
-  return found->second;
-}
-
-std::string RestClient::CertificateIssuer(size_t endpoint) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  return certificate_issuers_[endpoint];
+  transport_ != nullptr ? RunByTransport(transfers) : connections_.Run(settings, transfers);
 }
 
 RestClient::Judgement RestClient::Judge(const RestRequest& request, size_t endpoint,

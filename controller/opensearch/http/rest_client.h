@@ -15,6 +15,7 @@
 #include "controller/model/cluster_spec.h"
 #include "controller/model/observation.h"
 #include "controller/opensearch/http/curl_lane.h"
+#include "controller/opensearch/http/endpoint_connections.h"
 #include "controller/opensearch/http/endpoint_pool.h"
 #include "controller/opensearch/http/transport.h"
 
@@ -89,10 +90,7 @@ class RestClient {
   // GET / of every endpoint, side by side; what comes changes nothing for later calls.
   StatusOr<std::vector<StatusOr<RestAnswer>>> AskEachWhoItIs();
 
-  // When the certificate ends that the endpoint showed last; nothing where it has shown none.
-  std::optional<Time> CertificateEnds(size_t endpoint);
-  std::string CertificateIssuer(size_t endpoint);
-
+  EndpointConnections& connections() { return connections_; }
   EndpointPool& endpoints() { return endpoints_; }
   const rollout::ClusterSpec& spec() const { return spec_; }
 
@@ -116,7 +114,6 @@ class RestClient {
                      size_t endpoint, const std::vector<size_t>& unknown, Survey& survey);
   Transfer MakeTransfer(const RestRequest& request, size_t endpoint) const;
   void Run(const ConnectionSettings& settings, std::vector<Transfer>& transfers);
-  void RunOn(CurlLane& lane, const ConnectionSettings& settings, std::vector<Transfer>& transfers);
   void RunByTransport(std::vector<Transfer>& transfers);
   Judgement Judge(const RestRequest& request, size_t endpoint, Transfer& transfer) const;
   Judgement JudgeAnswer(const RestRequest& request, size_t endpoint, Transfer& transfer) const;
@@ -130,11 +127,9 @@ class RestClient {
   const RestOptions options_;
   const std::shared_ptr<Transport> transport_;
   EndpointPool endpoints_;
+  EndpointConnections connections_;
   std::mutex mutex_;
-  std::vector<std::unique_ptr<CurlLane>> idle_lanes_;  // guarded by mutex_
-  std::map<size_t, Time> certificate_ends_;            // guarded by mutex_; by endpoint
-  std::map<size_t, std::string> certificate_issuers_;  // likewise
-  std::optional<rollout::ClusterIdentity> identity_;   // guarded by mutex_
+  std::optional<rollout::ClusterIdentity> identity_;  // guarded by mutex_
 };
 
 // The cluster's own reason in an answer that is no success: "type: reason" of its error with its

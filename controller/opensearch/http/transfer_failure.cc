@@ -119,6 +119,10 @@ bool WasCutOff(const Transfer& transfer) {
          code == CURLE_PARTIAL_FILE;
 }
 
+bool MayBeOtherScheme(const Transfer& transfer) {
+  return IsTls(transfer) ? transfer.curl_code == CURLE_SSL_CONNECT_ERROR : WasCutOff(transfer);
+}
+
 rollout::AccessFault FaultOfTransfer(const Transfer& transfer, const rollout::ClusterSpec& spec) {
   using enum rollout::AccessFault;
   switch (CurlCodeOf(transfer)) {

@@ -18,6 +18,8 @@ rollout::AccessFault FaultOfTransfer(const Transfer& transfer, const rollout::Cl
 bool TimedOut(const Transfer& transfer);
 // The connection was closed or reset before the response was complete.
 bool WasCutOff(const Transfer& transfer);
+// It has failed as HTTP does at a TLS port, or the reverse.
+bool MayBeOtherScheme(const Transfer& transfer);
 
 }  // namespace drover::opensearch
 

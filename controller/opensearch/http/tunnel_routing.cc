@@ -20,16 +20,18 @@ struct TunnelRoute {
   fleet::TunnelReport report;
 };
 
-TunnelRoute OpenRoute(fleet::Tunnels& tunnels, const rollout::ClusterSpec& spec, size_t index,
-                      const CurlLane& lane) {
+TunnelRoute OpenRoute(fleet::Tunnels& tunnels, const rollout::ClusterSpec& spec,
+                      const Transfer& transfer, const CurlLane& lane) {
   TunnelRoute route;
+  const size_t index = transfer.endpoint;
   const auto endpoint = rollout::AgentEndpoint::Parse(spec.endpoints[index]);
   if (!endpoint) {
     route.report.failure = InvalidArgument("this does not name a host, a project and a service");
     return route;
   }
-  route.base_url = endpoint->scheme + "://" + rollout::ServerNameOf(spec, *endpoint) + ":" +
-                   std::to_string(endpoint->port);
+  const bool uses_tls = (endpoint->scheme == "https") != transfer.other_scheme;
+  route.base_url = (uses_tls ? "https://" : "http://") + rollout::ServerNameOf(spec, *endpoint) +
+                   ":" + std::to_string(endpoint->port);
   // libcurl keeps a lane's connections apart by their socket's path.
   auto listener =
       tunnels.Listen(*endpoint, std::to_string(lane.id()) + "-" + std::to_string(index));
@@ -65,13 +67,14 @@ void RunThroughAgents(fleet::Tunnels& tunnels, const rollout::ClusterSpec& spec,
   for (Transfer& transfer : transfers) {
     const auto [entry, is_new] = routes.try_emplace(transfer.endpoint);
     TunnelRoute& route = entry->second;
-    if (is_new) route = OpenRoute(tunnels, spec, transfer.endpoint, lane);
+    if (is_new) route = OpenRoute(tunnels, spec, transfer, lane);
     transfer.curl_code = kNotByCurl;
     if (route.listener == nullptr) continue;
     Transfer& copy = routed.emplace_back(transfer);
     copy.url = route.base_url + transfer.url.substr(spec.endpoints[transfer.endpoint].size());
     copy.unix_socket = route.listener->path();
-    copy.trust_peer = spec.tls.trust_agent;
+    // With `scheme: http`, the agent is trusted with everything.
+    copy.trust_peer = spec.tls.trust_agent || (transfer.other_scheme && spec.tls.ca.empty());
     // libcurl counts the TLS handshake, which waits for the tunnel, as connecting.
     copy.connect_timeout = std::min(copy.connect_timeout + tunnel::kOpenTimeout, copy.timeout);
     origins.push_back(&transfer);

@@ -125,7 +125,12 @@ TEST_F(TunnelTest, TlsRunsFromTheControllerToTheNode) {
   spec.tls = {.ca = "", .client_certificate = "", .client_key = "", .trust_agent = true};
   const auto client = ClientOf(spec);
   EXPECT_TRUE(client->Call({.path = "/"}).ok());
-  EXPECT_TRUE(client->CertificateEnds(0).has_value());
+  EXPECT_TRUE(client->connections().SeenAt(0).certificate_ends.has_value());
+  const auto follows = [this](const rollout::ClusterSpec& outdated) {
+    const auto other = ClientOf(outdated);
+    return other->Call({.path = "/"}).ok() && other->connections().SeenAt(0).other_scheme;
+  };
+  EXPECT_TRUE(follows(SpecOn({"h1"}))) << "the owner has turned TLS on";
   spec.endpoints = {node.url()};
   spec.tls.server_name = "os.h1.invalid";
   EXPECT_THAT(ask(), HasSubstr("untrusted certificate authority"));
