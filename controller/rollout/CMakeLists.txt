@@ -42,6 +42,8 @@ drover_room(drover_planning
     planning/health/cluster_health.cc
     planning/health/dependencies.cc
     planning/health/node_health.cc
+    planning/health/path_advice.cc
+    planning/health/restart_together.cc
     planning/inventory.cc
     planning/match.cc
     planning/versions/old_indexes.cc
@@ -152,6 +154,7 @@ drover_room(drover_rollout
     step.cc
     gate/stop_gate.cc
     telling.cc
+    trial/access_change.cc
     trial/trial_starts.cc
     trial/trial_verdict.cc
     node/volumes.cc

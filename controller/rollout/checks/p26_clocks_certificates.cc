@@ -1,57 +1,94 @@
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "controller/model/agent_endpoint.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/planning/health/restart_together.h"
 
 namespace drover::rollout {
 namespace {
 
 constexpr Millis kSkew{5'000};
 constexpr Millis kDay{24LL * 60 * 60 * 1000};
-constexpr Millis kSoon = 30 * kDay;
 
 struct SeenTimes {
   std::vector<std::string> ended, unknown;
   std::vector<Problem> soon;
+  std::vector<std::string> isolating = {};  // no restarted node could connect to their nodes
 };
+
+std::string Expiry(const std::string& whose, Time ends, Time now) {
+  return whose + (ends <= now ? " expired " : " expires ") + FormatTime(ends);
+}
 
 // Not after a rollout could still run: a node cannot join with a certificate that has ended.
 void AddCertificate(const std::string& whose, const std::optional<Time>& ends, Time now,
                     SeenTimes* seen) {
   if (!ends) return;
   const Millis left = *ends - now;
-  const std::string text = whose + " expires " + FormatTime(*ends);
+  const std::string text = Expiry(whose, *ends, now);
   if (left < kDay) {
-    seen->ended.push_back(text);
-  } else if (left < kSoon) {
+    if (std::ranges::count(seen->ended, text) == 0) seen->ended.push_back(text);
+  } else if (left < kCertificateWarning) {
     seen->soon.push_back({text, "replace it before then"});
   }
+}
+
+// What the node reads at its next start; null if that is unknown.
+const CertificateFile* NextCertificate(const CheckInput& in, const std::string& node,
+                                       const std::string& layer) {
+  for (const Match& match : in.matches) {
+    if (match.Name() != node || match.service == nullptr || !match.service->comparison) continue;
+    const std::vector<CertificateFile>& files = match.service->comparison->certificates;
+    const auto found = std::ranges::find(files, layer, &CertificateFile::layer);
+    if (found != files.end()) return &*found;
+  }
+  return nullptr;
+}
+
+// The owner may have renewed its file, and restart the node for that reason.
+void AddNodeCertificate(const CheckInput& in, const std::string& whose,
+                        const NodeCertificateView& running, SeenTimes* seen) {
+  const Time now = in.world.at;
+  const bool is_alone = in.world.cluster.nodes.size() == 1;
+  const CertificateFile* next = NextCertificate(in, running.node, running.layer);
+  if (next == nullptr) {
+    const bool only_restarts = in.request.kind == Kind::kRestart && !in.request.HasTarget() &&
+                               !in.request.KeepsContainers();
+    if (!is_alone || !only_restarts || running.ends - now >= kDay)
+      return AddCertificate(whose, running.ends, now, seen);
+    return seen->soon.push_back(
+        {Expiry(whose, running.ends, now), "replace it first, unless you have"});
+  }
+  AddCertificate(next->expires_at == running.ends ? whose : "the certificate in " + next->host_path,
+                 next->expires_at, now, seen);
+  const CertificateFile* transport = NextCertificate(in, running.node, "transport");
+  if (running.ends <= now && !is_alone && in.request.strategy != Strategy::kFull &&
+      transport != nullptr && transport->host_path == next->host_path)
+    seen->isolating.push_back(Expiry(whose, running.ends, now));
 }
 
 Finding RunP26(const CheckInput& in) {
   SeenTimes seen;
   bool secured = false;
   for (const EndpointView& endpoint : in.world.cluster.endpoints) {
-    if (!IsTlsEndpoint(endpoint.url) || !endpoint.error.empty()) continue;
+    if (!UsesTls(endpoint) || !endpoint.error.empty()) continue;
     secured = true;
-    AddCertificate("the certificate of " + (UsesAgents(in.spec) && !endpoint.node_name.empty()
-                                                ? endpoint.node_name
-                                                : endpoint.url),
-                   endpoint.certificate_ends, in.world.at, &seen);
     if (!endpoint.certificate_ends) {
       seen.unknown.push_back("the expiry date of the certificate of " + endpoint.url +
                              " is not known");
+      continue;
     }
+    const bool is_named = UsesAgents(in.spec) && !endpoint.node_name.empty();
+    AddNodeCertificate(in, "the certificate of " + (is_named ? endpoint.node_name : endpoint.url),
+                       {endpoint.node_name, "http", *endpoint.certificate_ends}, &seen);
   }
   const auto& certificates = in.world.inspection.certificates;
-  if (certificates) {
-    for (const NodeCertificateView& certificate : *certificates) {
-      AddCertificate("the " + certificate.layer + " certificate of " + certificate.node,
-                     certificate.ends, in.world.at, &seen);
-    }
-  }
+  for (const NodeCertificateView& one : certificates.value_or(std::vector<NodeCertificateView>()))
+    AddNodeCertificate(in, "the " + one.layer + " certificate of " + one.node, one, &seen);
   AddCertificate(in.spec.tls.client_certificate, in.world.client_certificate_ends, in.world.at,
                  &seen);
   for (const Match& match : in.matches) {
@@ -64,8 +101,13 @@ Finding RunP26(const CheckInput& in) {
                          "synchronize the clocks with NTP"});
   }
   if (!seen.ended.empty()) {
-    return Block(Join(seen.ended) + ": within a day",
-                 "replace the certificate first: a node that restarts with it cannot join");
+    return Block(Join(seen.ended),
+                 "replace the certificate first: a node that restarts with it cannot join. If you "
+                 "have: --waive P26 --reason TEXT");
+  }
+  if (!seen.isolating.empty()) {
+    return Block(Join(seen.isolating) + ", so a restarted node could not join the others",
+                 "the files are renewed; " + HowToRestartTogether(in.spec));
   }
   if (!seen.soon.empty()) return WarnOf(seen.soon);
   if (!seen.unknown.empty())

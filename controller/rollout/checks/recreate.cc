@@ -4,6 +4,7 @@
 #include "common/base/words.h"
 #include "controller/rollout/checks/config_mounts.h"
 #include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/planning/health/path_advice.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -112,6 +113,13 @@ class DifferenceJudge {
     if (OverlapsAny(at, data_)) {
       return Add(&found_.harms, "its data at " + at + " would be elsewhere" + BothSides(difference),
                  remedy);
+    }
+    const std::vector<PathFault>& faults = match_.service->path_faults;
+    if (const auto lost = std::ranges::find(faults, at, &PathFault::path); lost != faults.end()) {
+      const PathAdvice advice = *AdviseOnPaths(
+          {*lost}, {match_.service->name, match_.spec->host, container_.image, container_.name});
+      return Add(difference.loss || lost->is_in_container ? &found_.losses : &found_.changes,
+                 advice.problem, advice.InOneLine());
     }
     const bool drops_old_options =
         at.ends_with("/jvm.options") && difference.next.empty() && ChangesMajor();

@@ -203,7 +203,9 @@ Finding JudgeVerified(const CheckInput& in, const std::string& name, const std::
                  type == "s3"
                      ? "check the repository's bucket and base_path (no trailing /), the keys in "
                        "each node's keystore, and the client's endpoint and region"
-                     : "make the repository reachable and writable (uid 1000) from every node");
+                     : "make the repository reachable and writable from every node; to see how: "
+                       "drover snapshot verify " +
+                           in.spec.name);
   }
   const std::vector<std::string> missing = NotVerifiedBy(in.world.cluster.nodes, repository);
   if (repository.verified && !missing.empty()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include "common/base/words.h"
+#include "controller/model/update_command.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/node/failing.h"
@@ -265,6 +266,13 @@ void ReportHealth(Engine& e, const World& world) {
     if (m.skipped && m.failure && m.failure->cause != health::Cause::kNone)
       e.r().stack.problems.push_back({planned.name + " was skipped, and " + m.failure->reason});
     if (!IsWatched(e, i)) continue;
+    if (m.new_security != Security::kUnknown) {
+      e.r().outcome.push_back(
+          planned.name +
+          (m.new_security == Security::kOn
+               ? " has security now: its clients need a login"
+               : " has no security now: anybody who reaches it can read and change the data"));
+    }
     for (const std::string& change : IdentityChanges(e, i, NodeObservation(world))) {
       const std::string line = planned.name + " " + change;
       e.plan().ChangesImages() ? e.r().stack.problems.push_back({line})
@@ -276,6 +284,11 @@ void ReportHealth(Engine& e, const World& world) {
         !e.plan().request.repair)
       unchecked.push_back(planned.name);
   }
+  if (!IsOnLocalHost(e.plan().spec) &&
+      std::ranges::any_of(world.cluster.endpoints, &EndpointView::other_scheme))
+    e.r().outcome.emplace_back(
+        "the endpoints in the cluster file have an outdated scheme: correct it, and apply the "
+        "file");
   if (unchecked.empty()) return;
   e.r().outcome.push_back("not checked: whether clients reach " + NearestInWords(unchecked, "") +
                           ": no endpoint leads there, and the agent does not report the ports");

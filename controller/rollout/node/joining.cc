@@ -1,5 +1,6 @@
 // ROLLING: a member whose container was made comes back into the cluster (opensearch.md M1 steps 13
 // and 14).
+#include <algorithm>
 #include "common/base/words.h"
 #include "controller/model/log_command.h"
 #include "controller/rollout/engine.h"
@@ -66,7 +67,14 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
   const PlannedMember& planned = e.planned(i);
   const NodeView* node = seen.error.empty() ? NodeOf(e, i, seen.nodes) : nullptr;
   std::string& error = e.member(i).join_error;
-  error = !e.member(i).booting && e.now() - e.ProgressSince(i) > kUsualBoot ? seen.error : "";
+  const bool is_refused =
+      std::ranges::count(seen.endpoints, AccessFault::kLogin, &EndpointView::fault) > 0;
+  error = is_refused || (!e.member(i).booting && e.now() - e.ProgressSince(i) > kUsualBoot)
+              ? seen.error
+              : "";
+  // There may have been no trial.
+  if (is_refused && planned.baseline.access.security == Security::kOff)
+    e.member(i).new_security = Security::kOn;
   if (node == nullptr) {
     if (const auto* other = InAnotherCluster(e.r(), static_cast<size_t>(i), seen.endpoints)) {
       return OnOtherData(e, i, "formed another cluster",

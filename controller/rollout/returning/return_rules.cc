@@ -60,9 +60,11 @@ bool NeedsReturn(const Engine& e, int i) {
 }
 
 std::string ReturnObstacle(const Engine& e, int i) {
-  if (e.plan().StopsAll()) return FullRestartObstacle(e);
   const MemberState& m = e.member(i);
   const PlannedMember& node = e.planned(i);
+  if (m.new_security == Security::kOn)
+    return "that would turn the security of " + node.name + " off again";
+  if (e.plan().StopsAll()) return FullRestartObstacle(e);
   if (m.failure && m.failure->other_data) return node.name + " has served on other data";
   if (e.plan().ChangesVersion() && HasJoinedOnNewVersion(e, m))
     return node.name + " has joined, so it may have taken writes";

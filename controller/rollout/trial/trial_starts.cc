@@ -8,9 +8,11 @@
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/node/goals.h"
 #include "controller/rollout/node/kept.h"
+#include "controller/rollout/planning/health/path_advice.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/trial/access_change.h"
 #include "controller/rollout/trial/trial_verdict.h"
 
 namespace drover::rollout {
@@ -65,7 +67,16 @@ std::vector<std::string> DescribeTrials(const Engine& e, Verdict verdict) {
   return lines;
 }
 
+// Null if no trial blocks.
+const StartCheck* FirstBlockingTrial(const Engine& e) {
+  for (const MemberState& m : e.r().members) {
+    if (m.start_check && m.start_check->verdict == Verdict::kBlock) return &*m.start_check;
+  }
+  return nullptr;
+}
+
 std::string TrialRemedy(const Engine& e, const std::string& cause) {
+  if (const std::string& own = FirstBlockingTrial(e)->remedy; !own.empty()) return own;
   if (std::string advice = AdviceOnJvmOptions(cause); !advice.empty()) return advice;
   const CheckResult* drift = FindCheck(e.r().checks, "P31");
   const bool differs = drift != nullptr && drift->verdict != Verdict::kPass;
@@ -88,7 +99,10 @@ std::optional<CheckResult> TrialCheck(const Engine& e) {
     check.verdict = verdict;
     check.not_checked = verdict == Verdict::kNotChecked;
     check.evidence = (check.not_checked ? "inconclusive: " : "") + Joined(lines, "; ");
-    if (verdict == Verdict::kBlock) check.remedy = TrialRemedy(e, check.evidence);
+    if (verdict == Verdict::kBlock) {
+      check.remedy = TrialRemedy(e, check.evidence);
+      check.needs_login = FirstBlockingTrial(e)->needs_login;
+    }
     if (check.not_checked && e.plan().request.unattended && !e.plan().undo) {
       check.verdict = Verdict::kBlock;
       check.remedy =
@@ -97,6 +111,20 @@ std::optional<CheckResult> TrialCheck(const Engine& e) {
     return check;
   }
   return std::nullopt;
+}
+
+StartCheck JudgeTrialOf(const Plan& plan, const PlannedMember& node, const OperationEnd& end) {
+  TrialContext context;
+  if (!plan.request.Waives("P12")) context.plugins = node.baseline.plugins;
+  StartCheck check = JudgeTrial(end, context);
+  if (check.verdict != Verdict::kBlock)
+    return JudgeAccessChange(plan, node, end.trial.access).value_or(check);
+  if (const auto advice =
+          AdviseOnPaths(end.trial.path_faults, {node.name, node.host, node.to_image})) {
+    check.evidence = Sentences(check.evidence, advice->problem);
+    check.remedy = advice->InOneLine();
+  }
+  return check;
 }
 
 void RemoveTrialCheck(Engine& e) {
@@ -126,12 +154,12 @@ void OnTrialEnded(Engine& e, int i, const OperationEnd& end) {
   MemberState& m = e.member(i);
   if (RetriesOperation(e, i, end)) return;
   m.attempts = 0;
-  TrialContext context;
-  if (!e.plan().request.Waives("P12")) context.plugins = e.planned(i).baseline.plugins;
-  const StartCheck check = JudgeTrial(end, context);
-  const std::string result = check.verdict == Verdict::kPass    ? "started"
-                             : check.verdict == Verdict::kBlock ? "failed"
-                                                                : "inconclusive";
+  const StartCheck check = JudgeTrialOf(e.plan(), e.planned(i), end);
+  if (end.trial.access.security != Security::kUnknown)
+    m.new_security = SecurityChange(e.plan(), e.planned(i), end.trial.access);
+  const std::string result = check.verdict == Verdict::kPass || check.has_started ? "started"
+                             : check.verdict == Verdict::kBlock                   ? "failed"
+                                                                                  : "inconclusive";
   const bool explains = check.verdict == Verdict::kNotChecked;
   e.Say("member.trial",
         e.planned(i).name + ": trial start: " + result + (explains ? ": " + check.evidence : ""), i,
@@ -147,16 +175,18 @@ Flow ApplyTrialResults(Engine& e) {
   Replace(*check, &e.r().checks);
   if (is_new && check->verdict == Verdict::kWaived) SayWaived(e, {*check});
   if (check->verdict != Verdict::kBlock) return Flow::kProceed;
+  const StartCheck* blocking = FirstBlockingTrial(e);
+  const std::string what = blocking != nullptr && blocking->has_started
+                               ? "the trial start shows a change of security"
+                               : "the trial start failed";
   if (e.r().phase == Phase::kRolling || e.plan().undo) {
     // It does not block the cleanup, and the next stop gets a trial of its own.
     RemoveTrialCheck(e);
     e.r().resume_phase = e.r().phase;
-    Pause(e, "the trial start failed, so no further node was stopped: " + check->evidence + "; " +
-                 check->remedy);
+    Pause(e, what + ", so no further node was stopped: " + check->evidence + "; " + check->remedy);
   } else {
     e.r().refused = Refused::kCheck;
-    BeginRestore(e, Phase::kFailed,
-                 "the trial start failed, so nothing was stopped: " + check->evidence);
+    BeginRestore(e, Phase::kFailed, what + ", so nothing was stopped: " + check->evidence);
   }
   return Flow::kWait;
 }

@@ -74,6 +74,8 @@ StartCheck JudgeFailure(const TrialRun& run, const TrialRun& current, bool is_ru
   if (out_of_memory)
     return {Verdict::kBlock, "it was killed for lack of memory: " + HeapAndLimit(run)};
   std::string failure = "it " + HealthOf(run).Text() + OmissionsOf(run);
+  // The host shows the cause, so it is none of the trial's.
+  if (!run.path_faults.empty()) return {Verdict::kBlock, failure};
   // Only a start of the running definition shows that a node can do without those parts.
   if (!run.omitted.empty() && current.outcome != TrialOutcome::kStarted)
     return {Verdict::kNotChecked, failure};

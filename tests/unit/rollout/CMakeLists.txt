@@ -4,7 +4,7 @@ target_link_libraries(drover_world_builder PUBLIC drover_rollout GTest::gtest PR
 file(GLOB DROVER_CHECK_TESTS CONFIGURE_DEPENDS checks/p[0-9]*_test.cc)
 drover_test(drover_rollout_test unit
   SOURCES ${DROVER_CHECK_TESTS}
-    adopt_test.cc approval_test.cc backup_test.cc batch_test.cc checks_test.cc companions_test.cc election_test.cc
+    access_change_test.cc adopt_test.cc approval_test.cc backup_test.cc batch_test.cc checks_test.cc companions_test.cc election_test.cc
     engine_outage_test.cc failed_rollback_test.cc failing_test.cc finishing_test.cc
     former_test.cc fresh_cluster_test.cc from_files_test.cc full_stop_test.cc gates_test.cc grouping_test.cc hooks_test.cc host_locks_test.cc
     dead_ends_test.cc drain_test.cc inventory_test.cc leaving_test.cc majors_test.cc match_test.cc recheck_test.cc

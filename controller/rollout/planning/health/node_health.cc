@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include "common/base/words.h"
+#include "controller/model/agent_endpoint.h"
 #include "controller/rollout/checks/p12_plugins.h"
 
 namespace drover::rollout {
@@ -157,6 +158,10 @@ bool HasFaultyContainer(const HostView& host, Time now) {
   });
 }
 
+bool UsesTls(const EndpointView& endpoint) {
+  return IsTlsEndpoint(endpoint.url) != endpoint.other_scheme;
+}
+
 NodeBaseline BaselineOf(const PlannedMember& member, const World& world) {
   NodeBaseline baseline;
   const NodeView* node = NodeOf(member, world.cluster.nodes);
@@ -171,7 +176,10 @@ NodeBaseline BaselineOf(const PlannedMember& member, const World& world) {
   const auto endpoint = std::ranges::find_if(
       world.cluster.endpoints,
       [node](const EndpointView& one) { return one.error.empty() && one.node_name == node->name; });
+  baseline.access = {world.inspection.security,
+                     std::ranges::any_of(world.cluster.endpoints, UsesTls)};
   if (endpoint == world.cluster.endpoints.end()) return baseline;
+  baseline.access.tls = UsesTls(*endpoint);
   baseline.endpoint = endpoint->url;
   baseline.cluster_name = endpoint->cluster_name;
   baseline.certificate_issuer = endpoint->certificate_issuer;
@@ -191,6 +199,10 @@ std::vector<std::string> ChangesSince(const NodeBaseline& baseline, const NodeVi
     if (!before.empty() && !now.empty() && before != now)
       changes.push_back(what + now + " instead of " + before);
   };
+  // The plans of earlier releases say nothing about TLS.
+  if (endpoint->other_scheme && UsesTls(*endpoint) != baseline.access.tls)
+    changes.emplace_back(baseline.access.tls ? "answers by HTTP instead of HTTPS"
+                                             : "answers by HTTPS instead of HTTP");
   compare("has the cluster name ", baseline.cluster_name, endpoint->cluster_name);
   compare("has an HTTP certificate from ", baseline.certificate_issuer,
           endpoint->certificate_issuer);

@@ -39,6 +39,9 @@ bool HasFaultyContainer(const HostView& host, Time now);
 // and the container in `match.service` or else in `world.reports`.
 health::NodeHealth HealthOf(const Match& match, const ClusterSpec& spec, const World& world);
 
+// As it answers, which may differ from its URL.
+bool UsesTls(const EndpointView& endpoint);
+
 NodeBaseline BaselineOf(const PlannedMember& member, const World& world);
 // What a node has lost of its baseline; each follows its name. `endpoint` may be null.
 std::vector<std::string> ChangesSince(const NodeBaseline& baseline, const NodeView& node,

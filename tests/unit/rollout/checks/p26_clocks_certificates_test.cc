@@ -46,12 +46,32 @@ TEST(P26Test, CertificatesBetweenTheNodes) {
   ExpectBlocks(RunOne("P26", world), "the transport certificate of os-2 expires");
 }
 
+TEST(P26Test, ARenewedFileCountsInsteadOfTheRunningCertificate) {
+  World world = Https();
+  EndpointView& endpoint = world.cluster.endpoints[0];
+  endpoint.certificate_ends = world.at - kHour;
+  auto& files = testing::Project(world, "h1").services[0].comparison.emplace().certificates;
+  files = {{"http", "/srv/node.pem", world.at - kHour}};
+  ExpectBlocks(RunOne("P26", world), "https://192.0.2.1:9200 expired");
+  files[0].expires_at = world.at + 24 * 365 * kHour;
+  ExpectPasses(RunOne("P26", world), "30 days");
+
+  files.push_back({"transport", "/srv/node.pem", files[0].expires_at});
+  const CheckResult between_nodes = RunOne("P26", world);
+  ExpectBlocks(between_nodes, "could not join the others");
+  EXPECT_NE(between_nodes.remedy.find("drover repair"), std::string::npos);
+  endpoint.certificate_ends = world.at + kHour;
+  ExpectPasses(RunOne("P26", world), "30 days");
+  files[0].expires_at = world.at - kHour;
+  ExpectBlocks(RunOne("P26", world), "the certificate in /srv/node.pem expired");
+}
+
 TEST(P26Test, TheClientCertificate) {
   World world = Https();
   ClusterSpec spec = HealthySpec();
   spec.tls.client_certificate = "/etc/drover/admin.pem";
   world.client_certificate_ends = world.at - kHour;
-  ExpectBlocks(RunOne("P26", world, spec), "/etc/drover/admin.pem expires");
+  ExpectBlocks(RunOne("P26", world, spec), "/etc/drover/admin.pem expired");
 }
 
 TEST(P26Test, ClocksThatDiffer) {
