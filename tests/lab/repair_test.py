@@ -219,7 +219,7 @@ class LongCauseTest(RepairCase):
         run(["chown", "-R", "0:0", self.directory / "opensearch-data"])
         self.break_by_up()
         self.diagnose("belongs to user 0, the node runs as 1000", "chown")
-        self.paste(self.refuse("may not write to its data directory"), "docker run")
+        self.paste(self.refuse("may not write to"), "docker run")
         self.repair(OLD)  # Docker does not restart a node that hangs
 
         self.edit("    ports:", "    mem_limit: 100m\n    memswap_limit: 100m\n    ports:")
@@ -255,7 +255,7 @@ class LongCauseTest(RepairCase):
         self.shell(*self.compose, "stop")
         run(["chown", "-R", "0:0", self.directory / "opensearch-data/nodes"])
         self.break_by_up()
-        self.paste(self.refuse("may not write to its data directory"), "docker run")
+        self.paste(self.refuse("may not write to"), "docker run")
         self.repair(OLD)
 
     def test_a_full_disk(self):

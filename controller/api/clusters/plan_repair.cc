@@ -98,6 +98,8 @@ Handler ClusterService::PlanRepair() {
         request.cluster = question.cluster();
         request.to_version = question.to_version();
         request.image = question.image();
+        request.final_version = question.upgrade_to();
+        request.image_pattern = question.upgrade_image();
         request.members.assign(question.members().begin(), question.members().end());
         if (!question.ends().empty()) request.takeover = rollout::Takeover{question.ends()};
         request.waivers = WaiversOf(question, caller.name);

@@ -25,6 +25,7 @@ struct RepairArgs : PlanArgs {
   bool has_moved = false;      // the confirmation of the move includes the start
   bool is_discovered = false;  // the same cluster was running when this command began
   const v1::FindRouteResponse* route = nullptr;
+  const PlanArgs* upgrade = nullptr;  // that follows
 };
 
 // A pull and a trial for each node, and for up to two versions.
@@ -166,9 +167,14 @@ Exit StartRepair(Session& session, const RepairArgs& args, const v1::Plan& plan)
 Exit StartDownNodes(Session& session, const RepairArgs& args, const std::function<Exit()>& next) {
   if (!args.is_discovered)
     session.Say("Trying which version starts, on a copy of the metadata…", Tone::kDim);
+  v1::PlanRepairRequest request = RequestOnRoute(args.route);
+  if (args.upgrade != nullptr && args.upgrade->kind == v1::ROLLOUT_KIND_UPGRADE &&
+      !args.has_moved) {
+    request.set_upgrade_to(args.upgrade->to);
+    request.set_upgrade_image(args.upgrade->image);
+  }
   v1::PlanRepairResponse response;
-  const grpc::Status status =
-      AskForRepair(session, args, false, response, RequestOnRoute(args.route));
+  const grpc::Status status = AskForRepair(session, args, false, response, request);
   if (!status.ok()) return session.Fail(status);
   if (response.nodes().empty()) return ShowDiagnosis(session, args, response);
   if (!response.has_plan() || IsBlocked(response.plan())) {
@@ -313,13 +319,16 @@ Exit Repair(Session& session, const RepairArgs& args) {
 }  // namespace
 
 Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<Exit()>& next) {
-  return RepairNodes(session, {args}, next);
+  RepairArgs repair{args};
+  repair.upgrade = &args;
+  return RepairNodes(session, repair, next);
 }
 
 Exit RepairOnRoute(Session& session, const PlanArgs& args, const v1::FindRouteResponse& route) {
   RepairArgs repair{args};
   repair.to.clear();
   repair.route = &route;
+  repair.upgrade = &args;
   return StartDownNodes(session, repair, [] { return Exit::kOk; });
 }
 

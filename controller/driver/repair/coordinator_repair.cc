@@ -148,6 +148,30 @@ bool AdviseIfNewCluster(const rollout::UpgradeHistory& history, const rollout::W
   return true;
 }
 
+void AdviseOnCertificates(const rollout::ClusterSpec& spec, const rollout::World& world,
+                          RepairReport* report) {
+  for (const rollout::EndpointView& endpoint : world.cluster.endpoints) {
+    if (endpoint.certificate_ends.value_or(Time::max()) > world.at) continue;
+    report->Advise({"The certificate of " +
+                        (endpoint.node_name.empty() ? endpoint.url : endpoint.node_name) +
+                        " expired " + FormatTime(*endpoint.certificate_ends) +
+                        ". After you have renewed its files:",
+                    "drover restart " + spec.name});
+    return;
+  }
+}
+
+void AdviseOnDashboards(const rollout::ClusterSpec& spec, const rollout::World& world,
+                        RepairReport* report) {
+  for (const auto& mismatch : rollout::FindDashboardsMismatches(spec, world)) {
+    if (!mismatch.only_patch) report->Advise({mismatch.text + ". To fix it:", mismatch.command});
+  }
+  for (const rollout::DashboardsFault& fault : rollout::FindDashboardsFaults(spec, world))
+    report->Advise(
+        {fault.summary + (fault.cause.empty() ? "" : ": " + fault.cause) + ". " + fault.remedy,
+         fault.command});
+}
+
 // Starting its nodes would not bring the data back.
 void AdviseOnUnfinishedRestore(const rollout::UnfinishedRestore& restore, RepairReport* report) {
   const rollout::UnfinishedRestoreText text = rollout::TextOf(restore);
@@ -239,13 +263,8 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     const bool is_new_cluster = AdviseIfNewCluster(history, world, &report);
     advise_on_volumes(is_new_cluster);
     if (is_new_cluster) AddKnownBackups(leftovers_, history, &report);
-    for (const auto& mismatch : rollout::FindDashboardsMismatches(draft.spec, world)) {
-      if (!mismatch.only_patch) report.Advise({mismatch.text + ". To fix it:", mismatch.command});
-    }
-    for (const rollout::DashboardsFault& fault : rollout::FindDashboardsFaults(draft.spec, world))
-      report.Advise(
-          {fault.summary + (fault.cause.empty() ? "" : ": " + fault.cause) + ". " + fault.remedy,
-           fault.command});
+    AdviseOnCertificates(draft.spec, world, &report);
+    AdviseOnDashboards(draft.spec, world, &report);
     DROVER_ASSIGN_OR_RETURN(report.checks, Check(restart));
     report.checks = HealthProblems(std::move(report.checks),
                                    !rollout::FindFileDowngrades(draft.spec, world).empty());
@@ -258,6 +277,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   if (!diagnose_only && !LacksPort(report))
     DROVER_RETURN_IF_ERROR(
         SearchRepair(agents_, draft, world, rollout::ParseVersion(request.to_version), &report));
+  TryTargetOfUpgrade(agents_, draft, world, request, &report);
   if (report.plan) {
     DROVER_RETURN_IF_ERROR(store_.SavePlan(*report.plan));
   } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable) ||

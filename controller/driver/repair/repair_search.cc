@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/driver/await_agent.h"
+#include "controller/driver/targets.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/repair/repair_plan.h"
@@ -45,7 +47,13 @@ class RepairSearch {
                         ", whose data is newer."});
         return {};
       }
-      if (!Starts(node, target, members.back().to_image)) return {};
+      const rollout::Verdict tried = Try(node, target, members.back().to_image);
+      // A real start of the data's own version risks nothing.
+      const bool is_harmless = target.rebuilds || node.data_version == target.version;
+      if (tried == rollout::Verdict::kBlock || (tried != rollout::Verdict::kPass && !is_harmless))
+        return {};
+      members.back().recreates =
+          tried == rollout::Verdict::kPass && rollout::MayRecreate(node, draft_.request);
     }
     return members;
   }
@@ -133,10 +141,9 @@ class RepairSearch {
     return found;
   }
 
-  bool Starts(const DiagnosedNode& node, const RepairTarget& target, const std::string& image) {
-    // A real start of the data's own version risks nothing.
-    const bool is_harmless = target.rebuilds || node.data_version == target.version;
-    if (draft_.request.Waives(rollout::kTrialCheck)) return is_harmless;
+  rollout::Verdict Try(const DiagnosedNode& node, const RepairTarget& target,
+                       const std::string& image) {
+    if (draft_.request.Waives(rollout::kTrialCheck)) return rollout::Verdict::kWaived;
     const rollout::TrialStart trial{.service = node.member.service,
                                     .image = image == node.service.image ? "" : image,
                                     .data_paths = {node.facts().data_path},
@@ -151,15 +158,26 @@ class RepairSearch {
     report_.trials.push_back({node.name, target.version.ToString(), result});
     if (result.verdict == rollout::Verdict::kBlock) {
       if (const auto advice = rollout::AdviceForExit(node, end->trial)) report_.Advise(*advice);
-      return false;
     }
-    return result.verdict == rollout::Verdict::kPass || is_harmless;
+    return result.verdict;
   }
 
   fleet::Agents& agents_;
   const rollout::Plan& draft_;
   RepairReport& report_;
 };
+
+// True if it has made the plan.
+bool PlanIfAllStart(fleet::Agents& agents, rollout::Plan plan, const rollout::World& world,
+                    const RepairTarget& target, const rollout::Version& final_version,
+                    RepairReport* report) {
+  plan.members = RepairSearch(agents, plan, report).TryAll(target);
+  if (plan.members.empty()) return false;
+  rollout::CompleteRepairPlan(report->nodes, target, world, &plan);
+  report->afterwards = rollout::AdviceAfterRepair(report->nodes, world, final_version.ToString());
+  report->plan = std::move(plan);
+  return true;
+}
 
 }  // namespace
 
@@ -180,16 +198,38 @@ Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rol
   }
   for (const RepairTarget& target :
        rollout::RepairTargets(report->nodes, draft.spec, world, upgrade, draft.request)) {
-    rollout::Plan plan = draft;
-    plan.members = search.TryAll(target);
-    if (plan.members.empty()) continue;
-    rollout::CompleteRepairPlan(report->nodes, target, world, &plan);
-    report->afterwards = rollout::AdviceAfterRepair(report->nodes, world,
-                                                    upgrade.value_or(target.version).ToString());
-    report->plan = std::move(plan);
-    break;
+    if (PlanIfAllStart(agents, draft, world, target, upgrade.value_or(target.version), report))
+      break;
   }
   return OkStatus();
+}
+
+void TryTargetOfUpgrade(fleet::Agents& agents, rollout::Plan draft, const rollout::World& world,
+                        const rollout::PlanRequest& request, RepairReport* report) {
+  const std::vector<DiagnosedNode>& nodes = report->nodes;
+  if (report->plan || report->trials.empty() || !std::ranges::all_of(nodes, &DiagnosedNode::down) ||
+      (request.final_version.empty() && request.image_pattern.empty()))
+    return;
+  rollout::PlanRequest upgrade;
+  upgrade.cluster = request.cluster;
+  upgrade.to_version = request.final_version;
+  upgrade.image = request.image_pattern;
+  upgrade.waivers = request.waivers;
+  const StatusOr<ExactTarget> exact =
+      MakeTargetExact(agents, upgrade, draft.spec,
+                      ReportedWorld(agents, draft.spec, nodes.front().facts().version));
+  if (!exact.ok())
+    return report->Advise(
+        {"Drover cannot try the target of the upgrade: " + Message(exact.status())});
+  const std::string& version = exact->request.to_version;
+  const std::optional<rollout::Version> target = rollout::ParseVersion(version);
+  const bool was_tried = upgrade.image.empty() &&
+                         std::ranges::count(report->trials, version, &RepairTrial::version) > 0;
+  if (!target || was_tried ||
+      !rollout::MayUpgradeInRepair(nodes, draft.spec, world, *target, draft.request))
+    return;
+  draft.request.image = FillVersion(exact->request.image, version);
+  PlanIfAllStart(agents, draft, world, {*target}, *target, report);
 }
 
 }  // namespace drover::driver

@@ -14,6 +14,10 @@ namespace drover::driver {
 Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rollout::World& world,
                     const std::optional<rollout::Version>& upgrade, RepairReport* report);
 
+// If that has found nothing, the same for the target of the upgrade that `request` precedes.
+void TryTargetOfUpgrade(fleet::Agents& agents, rollout::Plan draft, const rollout::World& world,
+                        const rollout::PlanRequest& request, RepairReport* report);
+
 }  // namespace drover::driver
 
 #endif  // DROVER_CONTROLLER_DRIVER_REPAIR_REPAIR_SEARCH_H_

@@ -40,6 +40,7 @@ Kept KeptOf(const Engine& e, int i, bool new_image) {
   }
   if (e.plan().ChangesImages()) kept.image = new_image ? planned.to_image : planned.from_image;
   kept.in_file = e.plan().request.from_files;
+  kept.data_was_replaced = e.plan().request.repair && planned.data_was_replaced;
   if (kept.in_file && kept.image.empty()) kept.image = planned.to_image;
   const bool prefetched = new_image && e.plan().ChangesImages();
   kept.image_id = prefetched ? e.member(i).image_id : planned.image_id;

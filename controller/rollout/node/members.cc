@@ -114,7 +114,8 @@ void OrderUp(Engine& e, int i) {
     return;
   }
   // Without a new image Compose keeps a container whose configuration it holds for the same.
-  const bool recreate = !e.plan().ChangesVersion() && !e.plan().request.repair;
+  const bool recreate =
+      e.plan().request.repair ? e.planned(i).recreates : !e.plan().ChangesVersion();
   // What it makes anew must not have been started by somebody else since the gate.
   e.Order(i, "up", UpService{e.planned(i).service, recreate, KeptOf(e, i, true), or_former},
           kUpLimit, recreate ? std::optional<Millis>(kGateHolds) : std::nullopt);

@@ -8,6 +8,7 @@
 #include "common/health/node_log.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/health/dependencies.h"
+#include "controller/rollout/planning/health/path_advice.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/repair/serving_advice.h"
@@ -26,29 +27,10 @@ Advice DamagedMetadata(const DiagnosedNode& node) {
   return {
       "The metadata of " + node.name + " in " + node.facts().directory +
           "/nodes/0/_state is missing or damaged, so no version can open its data. Drover has no "
-          "command that repairs it. Keep that directory, and restore a backup.",
+          "command that repairs it. Keep that directory under another name, restore a backup into "
+          "an "
+          "empty one at the same path, and run the repair again.",
       "", true};
-}
-
-// A name cannot be compared with the owner's ID, unless that is root's.
-bool IsOwnedByAnother(const NodeFacts& facts) {
-  const std::string user = facts.user.substr(0, facts.user.find(':'));
-  if (user.empty() || user == "0" || user == "root") return false;
-  const bool is_id = user.find_first_not_of("0123456789") == std::string::npos;
-  return is_id ? user != std::to_string(facts.owner) : facts.owner == 0;
-}
-
-// In a container, because the host may know that user by another ID.
-Advice WrongOwner(const DiagnosedNode& node) {
-  const NodeFacts& facts = node.facts();
-  const std::string text =
-      node.name + " may not write to its data directory " + facts.directory + ".";
-  if (facts.user.empty() || facts.mount.empty())
-    return {text + " Give it to the container's user."};
-  return {text + " To give it to user " + facts.user + ":",
-          "docker run --rm --network none --user 0 --volume " + ShellWord(facts.mount) +
-              " --entrypoint chown " + ShellWord(node.service.image) + " -R " +
-              ShellWord(facts.user) + " " + ShellWord(facts.data_path)};
 }
 
 Advice TooLittleMemory(const DiagnosedNode& node, const TrialRun& run) {
@@ -147,9 +129,13 @@ std::optional<Advice> PortObstacle(const DiagnosedNode& node) {
 
 TrialRun LastRun(const DiagnosedNode& node) {
   const NodeFacts& facts = node.facts();
-  return {TrialOutcome::kExited,    facts.exit_code.value_or(0),
-          facts.oom_killed,         facts.log,
-          facts.memory_limit_bytes, facts.heap_bytes};
+  return {.outcome = TrialOutcome::kExited,
+          .exit_code = facts.exit_code.value_or(0),
+          .oom_killed = facts.oom_killed,
+          .log = facts.log,
+          .memory_limit_bytes = facts.memory_limit_bytes,
+          .heap_bytes = facts.heap_bytes,
+          .path_faults = node.service.path_faults};
 }
 
 // Java and OpenSearch have no error codes, so this reads their messages.
@@ -161,19 +147,12 @@ std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& r
       (ContainsAny(cause, {"Password "}) && ContainsAny(cause, {" failed validation"})))
     return BadAdminPassword(node, lacks_password);
   if (ContainsAny(cause, {"memory locking requested"})) return MemoryNotLocked(node);
-  // DataObstacle explains a data directory that the agent could not examine.
-  const bool has_directory = !node.facts().directory.empty();
-  if (has_directory && ContainsAny(cause, {"AccessDeniedException: " + node.facts().data_path,
-                                           "AccessDeniedException[" + node.facts().data_path}))
-    return WrongOwner(node);
+  if (const auto paths =
+          AdviseOnPaths(run.path_faults, {node.name, node.member.host, node.service.image}))
+    return Advice{Sentences(paths->problem, paths->remedy) + (paths->command.empty() ? "." : ":"),
+                  paths->command};
   if (ContainsAny(cause, {"CorruptIndexException", "CorruptStateException"}))
     return DamagedMetadata(node);
-  // Lucene reports a lock file that it may not create as missing.
-  const bool was_denied =
-      ContainsAny(Joined(run.log, "\n"), {"AccessDeniedException: " + node.facts().data_path});
-  if (has_directory && (was_denied || IsOwnedByAnother(node.facts())) &&
-      ContainsAny(cause, {node.facts().data_path}))
-    return WrongOwner(node);
   if (const auto taken = PortObstacle(node)) return taken;
   // The log also has earlier runs, and waits for other nodes that have ended long ago.
   if (ContainsAny(cause, {"[single-node] when local node", "does not have quorum",

@@ -175,6 +175,15 @@ bool KeepsOwnVersion(const std::vector<DiagnosedNode>& nodes, const std::optiona
          std::ranges::any_of(nodes, is_newer);
 }
 
+bool MayUpgradeInRepair(const std::vector<DiagnosedNode>& nodes, const ClusterSpec& spec,
+                        const World& world, const Version& version, const PlanRequest& request) {
+  const auto fits = [&version](const DiagnosedNode& node) {
+    return node.down && MayOpen(node, version);
+  };
+  return std::ranges::all_of(nodes, fits) && KeptFrom(spec, version.ToString()).empty() &&
+         (request.Waives("P50") || !CrossesApplicationLimit(nodes, spec, world, version));
+}
+
 std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
                                         const ClusterSpec& spec, const World& world,
                                         const std::optional<Version>& upgrade,
@@ -200,10 +209,7 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
   if (request.restored) return targets;
   // The owner may have adapted the configuration to the new version already.
   const std::optional<Version> wanted = upgrade ? upgrade : nodes.front().image_version;
-  if (wanted && std::ranges::all_of(nodes, &DiagnosedNode::down) &&
-      KeptFrom(spec, wanted->ToString()).empty() &&
-      (request.Waives("P50") || !CrossesApplicationLimit(nodes, spec, world, *wanted)))
-    add(wanted);
+  if (wanted && MayUpgradeInRepair(nodes, spec, world, *wanted, request)) add(wanted);
   if (const auto others = LowestVersion(world.cluster); others && MayRebuild(nodes, world))
     targets.push_back({*others, true});
   return targets;
@@ -222,6 +228,12 @@ PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target
     PlanLocalImage(node.service, &member);
   member.stop_grace = node.service.stop_grace_period;
   member.data_path = node.facts().data_path;
+  if (const std::string& held = node.facts().mounted_directory; !held.empty()) {
+    member.data_was_replaced = true;
+    AddNote("use the data in " + node.facts().directory + " instead of " + held +
+                ", which its container has mounted",
+            &member);
+  }
   if (target.rebuilds) {
     member.volume = VolumeChange::kSetAside;
     // It gets a new ID, so the rollout finds it by its name.
@@ -241,6 +253,17 @@ PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target
         &member);
   }
   return member;
+}
+
+bool MayRecreate(const DiagnosedNode& node, const PlanRequest& request) {
+  const std::optional<ContainerComparison>& comparison = node.service.comparison;
+  // Docker resolves the mounts again at any start.
+  const auto is_lost = [&request](const Difference& one) {
+    return one.loss && one.kind != DifferenceKind::kMount &&
+           !(one.kind == DifferenceKind::kFile && request.Waives("P31"));
+  };
+  return comparison && comparison->gaps.empty() && !comparison->may_have_edits &&
+         std::ranges::none_of(node.service.differences, is_lost);
 }
 
 std::optional<PlannedMember> PlanStartAfterMove(const DiagnosedNode& node,

@@ -23,6 +23,10 @@ struct RepairTarget {
 bool KeepsOwnVersion(const std::vector<DiagnosedNode>& nodes, const std::optional<Version>& named,
                      const PlanRequest& request);
 
+// Whether all nodes are down, and may start on that version without the checks of an upgrade.
+bool MayUpgradeInRepair(const std::vector<DiagnosedNode>& nodes, const ClusterSpec& spec,
+                        const World& world, const Version& version, const PlanRequest& request);
+
 // In the order in which they are tried: the least change first. `upgrade` is the target of an
 // upgrade that is to follow. Of `request`, the waivers count.
 std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
@@ -33,6 +37,9 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
 // `project` has the image that it gets, and what an edit to that would do.
 PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target,
                            const ProjectView& project);
+
+// Whether a new container is known to lose nothing that the present one has.
+bool MayRecreate(const DiagnosedNode& node, const PlanRequest& request);
 
 // For a node that keeps the image that it had before a data move. Nothing for any other, which
 // needs a search for an image, and a trial start.

@@ -316,13 +316,64 @@ TEST_F(RepairTest, SucceedsIfTheNodeComesBackAsPlanned) {
   EXPECT_EQ(h.Count("StopService os-3"), 0);
 }
 
-TEST_F(RepairTest, BlamesTheOwnerForALockOnlyIfItIsAnotherUser) {
-  facts_["h1"]->user = "1000:1000";
-  facts_["h1"]->mount = "/srv/data:/data";
-  const TrialRun run{.log = {"NoSuchFileException: /data/nodes/0/node.lock"}};
-  EXPECT_THAT(AdviceForExit(Nodes().front(), run).value_or(Advice()).command, HasSubstr("chown"));
-  facts_["h1"]->owner = 1000;
-  EXPECT_EQ(AdviceForExit(Nodes().front(), run), std::nullopt);
+TEST_F(RepairTest, APathIsNamedAsTheHostHasIt) {
+  const auto advice = [this](std::vector<PathFault> faults) {
+    Service("h1").path_faults = std::move(faults);
+    return AdviceForExit(Nodes().front(), LastRun(Nodes().front())).value_or(Advice());
+  };
+  PathFault fault{PathFault::Kind::kUnreadable,
+                  "/config/opensearch.yml",
+                  "/srv/my indexer.yml",
+                  "/srv/my indexer.yml:/config/opensearch.yml",
+                  0,
+                  0600,
+                  "1000"};
+  EXPECT_THAT(advice({fault}).text,
+              HasSubstr("may not read /srv/my indexer.yml (owner 0, mode 600)"));
+  EXPECT_THAT(advice({fault}).command, ::testing::EndsWith(" 1000 /config/opensearch.yml"));
+  EXPECT_THAT(advice({fault}).command, ::testing::Not(HasSubstr(" -R ")));
+  fault.kind = PathFault::Kind::kEmptyDirectory;
+  EXPECT_EQ(advice({fault, {fault.kind, "/config/ca.pem", "/srv/ca.pem"}}).command,
+            "rmdir '/srv/my indexer.yml' /srv/ca.pem");
+  EXPECT_EQ(advice({}), Advice());
+}
+
+TEST_F(RepairTest, ReplacesTheContainerUnlessThatMayLoseSomething) {
+  Break({"h1"}, kOld);
+  ServiceView& service = Service("h1");
+  PlanRequest request;
+  const auto recreates = [&] { return MayRecreate(Nodes().front(), request); };
+  service.comparison.reset();
+  EXPECT_FALSE(recreates());
+  service.comparison.emplace();
+  service.differences = {{DifferenceKind::kMount, "/data", "/srv/damaged", "/srv/data", true}};
+  EXPECT_TRUE(recreates());
+  service.comparison->may_have_edits = true;
+  EXPECT_FALSE(recreates());
+  service.comparison.emplace();
+  service.differences = {{DifferenceKind::kFile, "/config/opensearch.yml", "changed", "", true}};
+  EXPECT_FALSE(recreates());
+  request.waivers = {{"P31", "saved", "ann"}};
+  EXPECT_TRUE(recreates());
+  service.differences = {{DifferenceKind::kSetting, "network proxy", "connected", "", true}};
+  EXPECT_FALSE(recreates());
+}
+
+TEST_F(RepairTest, StartsTheRestoredDirectoryAndNamesTheOther) {
+  Break({"h3"}, kOld);
+  facts_["h3"]->mounted_directory = "/srv/data.damaged";
+  Harness h = Begin();
+  EXPECT_THAT(h.rollout().plan->members.front().note,
+              HasSubstr("use the data in /data instead of /srv/data.damaged"));
+  bool was_told = false;
+  h.override = [&was_told](const Outstanding& action) -> std::optional<EventBody> {
+    const auto* start = std::get_if<StartOperation>(&action.action);
+    const auto* stop = start == nullptr ? nullptr : std::get_if<StopService>(&start->order.verb);
+    if (stop != nullptr) was_told = stop->kept.data_was_replaced;
+    return std::nullopt;
+  };
+  h.Run();
+  EXPECT_TRUE(was_told);
 }
 
 TEST_F(RepairTest, DoesNotCallDataDamagedThatAnOlderImageCouldNotRead) {

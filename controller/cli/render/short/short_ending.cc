@@ -206,7 +206,7 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
   }
   if (rollout.returned_to_service() && !is_chosen && !rollout.actions().empty())
     steps.push_back({"To find the log", "drover rollout show " + rollout.id()});
-  if (done && rollout.strategy() == v1::STRATEGY_FULL) {
+  if (done && rollout.strategy() == v1::STRATEGY_FULL && !rollout.retained_nothing()) {
     steps.push_back({"To free disk space", "drover leftovers " + rollout.cluster()});
   }
   return steps;
