@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/api/snapshots/snapshots.h"
 #include "controller/rollout/planning/snapshots/repository_setup.h"
 
 namespace drover::api {
@@ -52,8 +53,18 @@ Status PrepareRepository(const jobs::Parts& parts, bool verify,
     }
   }
   DROVER_ASSIGN_OR_RETURN(
-      const rollout::RepositorySetup setup,
+      rollout::RepositorySetup setup,
       rollout::PlanRepository({request.type(), request.place()}, spec, world, others));
+  // Everything else is in place.
+  const auto advice = setup.files.empty() ? AdviseOnRepositoryError(parts, {spec, api},
+                                                                    world.repository.verify_error)
+                                          : std::nullopt;
+  if (advice) {
+    setup.findings = {"repository " + world.repository.name +
+                      " failed verification: " + advice->problem};
+    setup.next.insert(setup.next.begin(),
+                      advice->command.empty() ? advice->remedy : advice->command);
+  }
   for (const std::string& finding : setup.findings) response->add_findings(finding);
   for (const rollout::FileLines& file : setup.files) {
     control::v1::FileLines* const lines = response->add_files();

@@ -71,7 +71,7 @@ Handler SnapshotService::CreateSnapshot() {
         DROVER_ASSIGN_OR_RETURN(ClusterAtHand cluster, OpenCluster(parts_, question.cluster()));
         const std::string name =
             question.name().empty() ? "drover-" + NameByTime(parts_.clock->Now()) : question.name();
-        return BeginSnapshot(desk_, std::move(cluster), name, poll_, stream);
+        return BeginSnapshot(desk_, parts_, std::move(cluster), name, poll_, stream);
       });
 }
 
@@ -103,7 +103,7 @@ Handler SnapshotService::VerifyRepository() {
       [this](const Caller&, const auto& question, auto* answer) {
         auto cluster = OpenCluster(parts_, question.cluster());
         if (!cluster.ok()) return rpc::ToGrpc(cluster.status());
-        return Refused(Verify(*cluster, answer));
+        return Refused(WithPathAdvice(parts_, *cluster, Verify(*cluster, answer)));
       });
 }
 

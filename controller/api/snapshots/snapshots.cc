@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <utility>
 
 #include "common/base/quoting.h"
 #include "common/base/words.h"
+#include "controller/driver/await_agent.h"
 #include "controller/opensearch/snapshots/repositories.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
+#include "controller/rollout/checks/repository_state.h"
 
 namespace drover::api {
 namespace {
@@ -19,9 +22,10 @@ class SnapshotFollower final : public jobs::Source<pb::CreateSnapshotResponse> {
  public:
   using Ticks = std::chrono::steady_clock;
 
-  SnapshotFollower(Desk& desk, ClusterAtHand cluster, std::string name, Millis poll,
-                   std::weak_ptr<Stream> stream)
+  SnapshotFollower(Desk& desk, const jobs::Parts& parts, ClusterAtHand cluster, std::string name,
+                   Millis poll, std::weak_ptr<Stream> stream)
       : desk_(desk),
+        parts_(parts),
         cluster_(std::move(cluster)),
         name_(std::move(name)),
         poll_(poll),
@@ -60,7 +64,7 @@ class SnapshotFollower final : public jobs::Source<pb::CreateSnapshotResponse> {
     if (last_.state == "SUCCESS") return grpc::Status::OK;
     std::string text = "snapshot " + name_ + " ended as " + last_.state;
     if (!last_.failures.empty()) text += ": " + last_.failures.front();
-    return {grpc::StatusCode::FAILED_PRECONDITION, text};
+    return rpc::ToGrpc(WithPathAdvice(parts_, cluster_, FailedPrecondition(text)));
   }
 
   grpc::Status Stalled(Millis limit) const {
@@ -75,6 +79,14 @@ class SnapshotFollower final : public jobs::Source<pb::CreateSnapshotResponse> {
 
   grpc::Status Lost(const Status& status) const {
     if (status.ok()) {
+      // OpenSearch also drops one that it cannot write.
+      if (const auto verified = cluster_.api->VerifyRepository(cluster_.repository());
+          verified.ok() && !verified->verify_error.empty()) {
+        return rpc::ToGrpc(WithPathAdvice(
+            parts_, cluster_,
+            FailedPrecondition("snapshot " + name_ + " could not be written to repository " +
+                               cluster_.repository() + ": " + verified->verify_error)));
+      }
       return {grpc::StatusCode::ABORTED, "snapshot " + name_ + " is not in repository " +
                                              cluster_.repository() + " any more: it was deleted"};
     }
@@ -85,6 +97,7 @@ class SnapshotFollower final : public jobs::Source<pb::CreateSnapshotResponse> {
   }
 
   Desk& desk_;
+  const jobs::Parts& parts_;
   const ClusterAtHand cluster_;
   const std::string name_;
   const Millis poll_;
@@ -156,13 +169,46 @@ StatusOr<rollout::RepositoryView> EnsureRepository(ClusterAtHand& cluster, bool*
   return cluster.api->GetRepository(cluster.repository());
 }
 
+std::optional<rollout::PathAdvice> AdviseOnRepositoryError(const jobs::Parts& parts,
+                                                           const ClusterAtHand& cluster,
+                                                           const std::string& error) {
+  constexpr Millis kPathTimeout{5'000};
+  constexpr size_t kMostNodesAsked = 10;
+  if (error.find(": /") == std::string::npos && error.find("[/") == std::string::npos)
+    return std::nullopt;
+  const std::string location = rollout::FolderInContainers(
+      cluster.spec.snapshot,
+      cluster.api->GetRepository(cluster.repository()).value_or(rollout::RepositoryView()),
+      cluster.api->Nodes().value_or(std::vector<rollout::NodeView>()));
+  for (const rollout::MemberSpec& node : cluster.spec.members | std::views::take(kMostNodesAsked)) {
+    fleet::ProjectQuestion question;
+    question.path_errors = {{node.service, error, location}};
+    const auto project = driver::AwaitAgent<rollout::ProjectView>([&](const auto& done) {
+      parts.agents->InspectProject(node.host, node.project, question, kPathTimeout, done);
+    });
+    const rollout::ServiceView* service = project.ok() ? project->Service(node.service) : nullptr;
+    if (service != nullptr && !service->path_faults.empty())
+      return rollout::AdviseOnPaths(service->path_faults,
+                                    {node.service, node.host, service->image});
+  }
+  return std::nullopt;
+}
+
+Status WithPathAdvice(const jobs::Parts& parts, const ClusterAtHand& cluster,
+                      const Status& status) {
+  const auto advice = AdviseOnRepositoryError(parts, cluster, Message(status));
+  if (!advice) return status;
+  return MakeStatus(status.code(),
+                    Message(status) + "\n" + Sentences(advice->problem, advice->InOneLine()));
+}
+
 StatusOr<std::unique_ptr<jobs::Source<pb::CreateSnapshotResponse>>> BeginSnapshot(
-    Desk& desk, ClusterAtHand cluster, const std::string& name, Millis poll,
-    const std::shared_ptr<Stream>& stream) {
-  const auto repository = EnsureRepository(cluster);
-  if (!repository.ok()) return repository.status();
-  DROVER_RETURN_IF_ERROR(cluster.api->BeginSnapshot(cluster.repository(), name));
-  return std::make_unique<SnapshotFollower>(desk, std::move(cluster), name, poll, stream);
+    Desk& desk, const jobs::Parts& parts, ClusterAtHand cluster, const std::string& name,
+    Millis poll, const std::shared_ptr<Stream>& stream) {
+  Status begun = EnsureRepository(cluster).status();
+  if (begun.ok()) begun = cluster.api->BeginSnapshot(cluster.repository(), name);
+  if (!begun.ok()) return WithPathAdvice(parts, cluster, begun);
+  return std::make_unique<SnapshotFollower>(desk, parts, std::move(cluster), name, poll, stream);
 }
 
 }  // namespace drover::api

@@ -11,6 +11,7 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/server/stream.h"
 #include "controller/jobs/parts.h"
+#include "controller/rollout/planning/health/path_advice.h"
 
 namespace drover::api {
 
@@ -37,11 +38,18 @@ grpc::Status Refused(const Status& status);
 StatusOr<rollout::RepositoryView> EnsureRepository(ClusterAtHand& cluster,
                                                    bool* registered = nullptr);
 
+// Asks the hosts about the paths in an error of the cluster's repository. Blocks.
+std::optional<rollout::PathAdvice> AdviseOnRepositoryError(const jobs::Parts& parts,
+                                                           const ClusterAtHand& cluster,
+                                                           const std::string& error);
+// `status`, with that advice if there is any.
+Status WithPathAdvice(const jobs::Parts& parts, const ClusterAtHand& cluster, const Status& status);
+
 // Begins the snapshot `name` and follows it to its end, looking each `poll`. The stream ends OK
 // after SUCCESS, FAILED_PRECONDITION after any other end. Blocks while it begins.
 StatusOr<std::unique_ptr<jobs::Source<pb::CreateSnapshotResponse>>> BeginSnapshot(
-    Desk& desk, ClusterAtHand cluster, const std::string& name, Millis poll,
-    const std::shared_ptr<Stream>& stream);
+    Desk& desk, const jobs::Parts& parts, ClusterAtHand cluster, const std::string& name,
+    Millis poll, const std::shared_ptr<Stream>& stream);
 
 }  // namespace drover::api
 

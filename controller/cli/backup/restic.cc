@@ -50,7 +50,8 @@ StatusOr<std::string> RepositoryLocation(const Environment& env, const ResticArg
   }
   if (location.empty())
     return InvalidArgument(
-        "the repository is missing: add --restic-repository, such as sftp:USER@HOST:/PATH");
+        "the repository is missing: add --restic-repository, such as sftp:USER@HOST:/PATH. For the "
+        "snapshots of OpenSearch, see: drover help snapshot");
   if (location.starts_with("local:")) return AbsolutePath(location.substr(location.find(':') + 1));
   if (location.find(':') != std::string::npos) return location;
   if (location.starts_with('~') || location.find('@') < location.find('/'))
