@@ -249,6 +249,11 @@ Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
     next.write_blocks_since = std::min(cluster.sample->write_blocks_since, now);
     if (!seen.has_write_blocks()) next.write_blocks = cluster.sample->write_blocks;
   }
+  if (seen.has_expiring_certificate()) {
+    next.expiring_certificate = seen.expiring_certificate();
+  } else if (cluster.sample && next.nodes.size() < cluster.spec.members.size()) {
+    next.expiring_certificate = cluster.sample->expiring_certificate;
+  }
   if (!cluster.sample || next.fault == pb::ATTENTION_KIND_UNSPECIFIED) return next;
   const Sample& last = *cluster.sample;
   if (last.fault != next.fault) return next;

@@ -171,6 +171,14 @@ void AddInfrastructureItems(const State& state, Result* result) {
                    "set up a new controller and re-enroll the hosts", "", result)
         .set_subject("certificate CA");
   }
+  for (const auto& [name, cluster] : state.clusters) {
+    if (!cluster.sample || !cluster.sample->expiring_certificate) continue;
+    const pb::NodeCertificate& certificate = *cluster.sample->expiring_certificate;
+    AddCertificate("node " + certificate.node() + " in " + name, ToTime(certificate.expires_at()),
+                   state.now, "renew its files, and then restart it", "drover restart " + name,
+                   result)
+        .add_clusters(name);
+  }
   std::set<std::string> targets;
   for (const auto& [name, notifier] : state.notifiers)
     AddNotifier(state, name, notifier, &targets, result);

@@ -47,6 +47,7 @@ struct Sample {
   // Independent of `fault`. Kept while the cluster does not say.
   std::string write_blocks;
   Time write_blocks_since{};
+  std::optional<pb::NodeCertificate> expiring_certificate;  // kept while a node is missing
 };
 
 struct Cluster {

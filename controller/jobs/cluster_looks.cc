@@ -68,11 +68,16 @@ std::shared_ptr<ClusterLooks::Pending> ClusterLooks::Begin(const ClusterToLookAt
           const std::lock_guard lock(pending->mutex);
           pending->answers = answers;
         };
-        Look look = stopping_ ? NotLookedAt() : ReadClusterStatus(parts_, spec, depth, progress);
+        std::unique_lock reading(mutex_);
+        Time read_at = certificates_read_at_[spec.name];
+        reading.unlock();
+        Look look =
+            stopping_ ? NotLookedAt() : ReadClusterStatus(parts_, spec, depth, &read_at, progress);
         if (observer_ && !stopping_) observer_({file, spec}, look);
         {
           const std::lock_guard lock(mutex_);
           pending_.erase(key);
+          certificates_read_at_[spec.name] = read_at;
         }
         pending->Done(std::move(look));
       });

@@ -64,7 +64,8 @@ class ClusterLooks {
   std::atomic<bool> stopping_{false};
   std::mutex mutex_;
   std::map<std::string, std::shared_ptr<Pending>> pending_;
-  Executor executor_;  // last: its jobs use what is above
+  std::map<std::string, Time> certificates_read_at_;  // by cluster; see ReadClusterStatus
+  Executor executor_;                                 // last: its jobs use what is above
 };
 
 }  // namespace drover::jobs

@@ -7,6 +7,7 @@
 #include "common/base/words.h"
 #include "controller/jobs/gathering.h"
 #include "controller/jobs/messages.h"
+#include "controller/model/agent_endpoint.h"
 #include "controller/rollout/planning/health/cluster_health.h"
 #include "controller/rollout/repair/serving_advice.h"
 
@@ -17,6 +18,7 @@ using ProjectKey = std::pair<std::string, std::string>;  // host, project
 
 constexpr Millis kInspectTimeout{2'500};
 constexpr Millis kInspectTimeoutOfLists{1'000};
+constexpr Millis kCertificateInterval = std::chrono::hours(1);
 
 std::string Versions(const std::vector<rollout::NodeView>& nodes) {
   std::set<std::string> versions;
@@ -152,6 +154,18 @@ Look DescribeStatus(const rollout::ClusterSpec& spec, const rollout::World& worl
   return look;
 }
 
+void AddExpiringCertificate(const std::vector<rollout::EndpointView>& endpoints, Time now,
+                            Look* look) {
+  Time first = now + rollout::kCertificateWarning;
+  for (const rollout::EndpointView& endpoint : endpoints) {
+    if (endpoint.certificate_ends.value_or(first) >= first) continue;
+    first = *endpoint.certificate_ends;
+    look->mutable_expiring_certificate()->set_node(endpoint.node_name.empty() ? endpoint.url
+                                                                              : endpoint.node_name);
+    ToProto(first, look->mutable_expiring_certificate()->mutable_expires_at());
+  }
+}
+
 Status ReadAnswers(opensearch::ClusterApi& api, const rollout::ClusterSpec& spec, Depth depth,
                    const std::function<void(const ClusterAnswers&)>& progress,
                    ClusterAnswers* answers) {
@@ -195,6 +209,7 @@ void HealthToProto(const health::NodeHealth& health,
 }
 
 Look ReadClusterStatus(const Parts& parts, const rollout::ClusterSpec& spec, Depth depth,
+                       Time* certificates_read_at,
                        const std::function<void(const ClusterAnswers&)>& progress) {
   ClusterAnswers answers;
   const auto api = parts.cluster_api(spec);
@@ -214,6 +229,13 @@ Look ReadClusterStatus(const Parts& parts, const rollout::ClusterSpec& spec, Dep
                    /*reads_logs=*/false, &world);
   Look look = DescribeStatus(spec, world, depth, answers.write_blocks);
   if (!status.ok()) SetProblem(status, &look);
+  // An endpoint that is down would delay the answer.
+  if (status.ok() && world.cluster.nodes.size() >= spec.members.size() &&
+      std::ranges::any_of(spec.endpoints, rollout::IsTlsEndpoint) &&
+      std::chrono::abs(world.at - *certificates_read_at) >= kCertificateInterval) {
+    AddExpiringCertificate((*api)->Identify(), world.at, &look);
+    if (!look.has_expiring_certificate()) *certificates_read_at = world.at;
+  }
   return look;
 }
 

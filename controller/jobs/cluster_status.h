@@ -18,8 +18,10 @@ struct ClusterAnswers {
 };
 
 // Blocks for as long as the cluster's timeouts allow, and calls `progress` after each answer. Asks
-// agents only if their reports do not tell which node is which.
+// agents only if their reports do not tell which node is which. `certificates_read_at` is when
+// every endpoint last showed a certificate that is valid for long; they are asked once an hour.
 Look ReadClusterStatus(const Parts& parts, const rollout::ClusterSpec& spec, Depth depth,
+                       Time* certificates_read_at,
                        const std::function<void(const ClusterAnswers&)>& progress);
 
 // For a caller that has waited for `timeout`. Asks nobody.

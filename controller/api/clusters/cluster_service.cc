@@ -58,6 +58,8 @@ void Merge(const jobs::Look& look, pb::Cluster* out) {
   *out->mutable_nodes() = look.nodes();
   *out->mutable_unlisted_nodes() = look.unlisted_nodes();
   if (look.has_write_blocks()) out->set_write_blocks(look.write_blocks());
+  if (look.has_expiring_certificate())
+    *out->mutable_expiring_certificate() = look.expiring_certificate();
   out->set_problem(look.problem());
   out->set_problem_cause(look.problem_cause());
   out->set_access_fault(look.access_fault());

@@ -41,6 +41,19 @@ TEST_F(AttentionTest, AFailedPatchIsListedForAsLongAsTheClusterIsBehind) {
   EXPECT_EQ(Kinds(), "");
 }
 
+TEST_F(AttentionTest, ANodesCertificateIsListedUntilItIsRenewed) {
+  const auto check = [this](const std::string& text) {
+    logs_.sample = NextSample(logs_, Proto<pb::Cluster>("health: 'green' " + text), state_.now);
+    return Kinds();
+  };
+  const std::string all = "nodes: ['n1', 'n2', 'n3'] ";
+  EXPECT_EQ(check(all + "expiring_certificate {node: 'n1' expires_at {seconds: 1}}"),
+            "certificate_expiring");
+  EXPECT_THAT(result_.list.items(0).summary(), HasSubstr("node n1 in logs expired"));
+  EXPECT_THAT(check("nodes: ['n1']"), HasSubstr("certificate_expiring"));
+  EXPECT_EQ(check(all), "");
+}
+
 TEST_F(AttentionTest, AWriteBlockIsListedUntilTheClusterSaysThatItIsGone) {
   const auto check = [this](const std::string& more) {
     logs_.sample = NextSample(
