@@ -17,7 +17,7 @@ drover_room(drover_cli
     unattended/failed_rollout.cc unattended/final_health.cc unattended/unattended.cc
     backup/backup.cc backup/restic.cc backup/restore.cc
     commands/controller.cc commands/host_maintenance.cc commands/token.cc
-    local/calls.cc local/cluster_file.cc local/hints.cc local/local.cc local/login.cc local/planning.cc local/policy.cc
+    local/access_change.cc local/calls.cc local/cluster_file.cc local/hints.cc local/local.cc local/login.cc local/planning.cc local/policy.cc
     local/process.cc local/programs.cc local/project.cc local/registry.cc local/startup.cc local/supervisor.cc older_history.cc
     local/data_move.cc local/default_mode.cc commands/move_first.cc
     host_add/cluster_plan.cc host_add/clusters.cc host_add/command.cc host_add/controller_service.cc host_add/examine.cc

@@ -88,6 +88,8 @@ class Session {
     std::optional<Millis> length = {};  // once they serve again
   };
   std::optional<MoveDowntime>& move_downtime() { return move_downtime_; }
+  // In single-host mode: this command has stored a password.
+  bool& has_logged_in() { return has_logged_in_; }
 
   // --timeout, where it was given, for a stream.
   void SetDeadline(grpc::ClientContext& context) const;
@@ -128,6 +130,7 @@ class Session {
   std::map<std::string, std::string> named_rollouts_;  // IDs, by cluster
   bool keeps_ids_ = false;
   std::optional<MoveDowntime> move_downtime_;
+  bool has_logged_in_ = false;
   std::chrono::steady_clock::time_point watch_deadline_ =
       std::chrono::steady_clock::time_point::max();
 };

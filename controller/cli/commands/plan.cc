@@ -66,6 +66,14 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
   return std::nullopt;
 }
 
+// The owner has confirmed the same request.
+Exit PlanAndStartAgain(Session& session, PlanArgs args) {
+  args.ends.clear();
+  v1::Plan plan;
+  const grpc::Status status = CreatePlan(session, args, plan);
+  return status.ok() ? RunPlan(session, args, plan, !IsBlocked(plan)) : session.Fail(status);
+}
+
 Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan,
            bool is_confirmed = false) {
   if (ChangesNothing(plan)) {
@@ -86,7 +94,10 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan,
     if (args.yes || session.options().verbose) session.Explain({Line()});
     if (args.detach) return Detach(session, response.rollout());
     session.NameByCluster(response.rollout());
-    const Exit exit = Watch(session, {.id = response.rollout().id()});
+    WatchOptions options{.id = response.rollout().id()};
+    if (args.plan.empty() && plan.kind() == v1::ROLLOUT_KIND_RESTART)
+      options.with_login = [&] { return PlanAndStartAgain(session, args); };
+    const Exit exit = Watch(session, options);
     // That is what was asked for; to `rollout watch` it is 6.
     return exit == Exit::kRolledBack ? Exit::kOk : exit;
   }

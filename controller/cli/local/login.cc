@@ -82,8 +82,9 @@ std::string PasswordInContainer(Session& session, const ClusterFile& file) {
   return "";
 }
 
-StatusOr<std::string> StoreIfAccepted(const LocalState& state, const std::string& cluster,
+StatusOr<std::string> StoreIfAccepted(Session& session, const std::string& cluster,
                                       const Login& login, const TryLogin& attempt) {
+  const LocalState& state = session.local()->state;
   const std::string path = PasswordPath(state, cluster);
   for (const std::string& directory : {state.Passwords(), state.Clusters()}) {
     ::mkdir(directory.c_str(), 0700);
@@ -93,6 +94,7 @@ StatusOr<std::string> StoreIfAccepted(const LocalState& state, const std::string
   const StatusOr<AccessError> refusal = attempt(login.user);
   if (refusal.ok() && refusal->text.empty()) {
     DROVER_RETURN_IF_ERROR(WriteFileAtomically(SourceRecord(state, cluster), login.source, 0600));
+    session.has_logged_in() = true;
     return login.user;
   }
   if (before.ok()) {
@@ -168,6 +170,11 @@ Status ExplainRefusal(const std::string& cluster, const Login& login, const Acce
                          " (401): check both, and pass them with --user and --password-file");
 }
 
+bool IsRefusedLogin(const Status& status) {
+  return status.code() == StatusCode::kUnauthenticated ||
+         status.code() == StatusCode::kPermissionDenied;
+}
+
 std::string PasswordPath(const LocalState& state, const std::string& cluster) {
   return state.Passwords() + "/" + cluster + ".password";
 }
@@ -196,13 +203,13 @@ StatusOr<std::string> LogIn(Session& session, const ClusterFile& file, const std
                                                  : "admin";
   if (!options.password_file.empty()) {
     DROVER_ASSIGN_OR_RETURN(const Login login, LoginFromFile(session, user, options.password_file));
-    return StoreIfAccepted(state, cluster, login, attempt);
+    return StoreIfAccepted(session, cluster, login, attempt);
   }
   const std::string source = ReadFile(SourceRecord(state, cluster)).value_or("");
   if (user == last_user && IsFile(source)) {
     const StatusOr<Login> login = LoginFromFile(session, user, source);
     StatusOr<std::string> stored =
-        login.ok() ? StoreIfAccepted(state, cluster, *login, attempt) : login.status();
+        login.ok() ? StoreIfAccepted(session, cluster, *login, attempt) : login.status();
     if (stored.ok() || !session.env().CanAsk()) return stored;
     session.Say(Message(stored.status()), Tone::kWarn);
   }
@@ -211,12 +218,12 @@ StatusOr<std::string> LogIn(Session& session, const ClusterFile& file, const std
   if (!initial.empty() &&
       session.Confirm(
           std::string("Log in as admin with the container's ") + kPasswordVariable + "?", false)) {
-    StatusOr<std::string> stored = StoreIfAccepted(state, cluster, {user, initial}, attempt);
+    StatusOr<std::string> stored = StoreIfAccepted(session, cluster, {user, initial}, attempt);
     if (stored.status().code() != StatusCode::kUnauthenticated) return stored;
     session.Say("The cluster has refused it: admin has another password.", Tone::kWarn);
   }
   DROVER_ASSIGN_OR_RETURN(const Login login, LoginFromTerminal(session, cluster, {user, ""}));
-  return StoreIfAccepted(state, cluster, login, attempt);
+  return StoreIfAccepted(session, cluster, login, attempt);
 }
 
 }  // namespace drover::cli::local

@@ -45,6 +45,8 @@ StatusOr<Login> LoginFromFile(Session& session, const std::string& user, const s
 StatusOr<Login> LoginFromTerminal(Session& session, const std::string& cluster, Login login);
 
 Status ExplainRefusal(const std::string& cluster, const Login& login, const AccessError& refusal);
+// Whether it is an error of LogIn, and not of the cluster.
+bool IsRefusedLogin(const Status& status);
 
 // Discovery waits only briefly, and a busy node is slow to check a password for the first time.
 inline constexpr int kLoginTries = 4;

@@ -127,8 +127,11 @@ StatusOr<Found> DiscoverWithLogin(Session& session, const std::set<std::string>&
     return error;
   };
   const ClusterFile* known = SameCluster(registered, first);
-  DROVER_ASSIGN_OR_RETURN(const std::string user,
-                          LogIn(session, first, known == nullptr ? "" : known->username, attempt));
+  std::string user = known == nullptr ? "" : known->username;
+  if (user.empty() || !session.has_logged_in() ||
+      !attempt(user).value_or(AccessError("failed")).text.empty()) {
+    DROVER_ASSIGN_OR_RETURN(user, LogIn(session, first, user, attempt));
+  }
   DROVER_ASSIGN_OR_RETURN(const ClusterFile named, found.file.AsGenerated(first.name));
   DROVER_ASSIGN_OR_RETURN(found.file, named.WithLogin(user, login.password_file()));
   return found;
@@ -188,7 +191,8 @@ std::string LocalName(const ClusterFiles& registered, const ClusterFile& file) {
 
 StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::string>& projects,
                                          const std::string& choice,
-                                         const std::vector<ServiceRef>& more_members) {
+                                         const std::vector<ServiceRef>& more_members,
+                                         bool keeps_nodes) {
   DROVER_ASSIGN_OR_RETURN(const ClusterFiles registered, RegisteredClusters(session));
   DROVER_ASSIGN_OR_RETURN(const Discovery discovery,
                           DiscoverIn(session, projects, registered, nullptr));
@@ -228,6 +232,11 @@ StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::s
         "they run on other hosts, set up a controller and enroll each host");
   }
   DROVER_ASSIGN_OR_RETURN(found.file, found.file.WithMembers(more_members));
+  // A rollback may need them.
+  if (keeps_nodes && known != nullptr &&
+      (!std::ranges::is_permutation(known->members, found.file.members) ||
+       (known->has_repository && !found.file.has_repository)))
+    return *known;
   // A rollback has asked for it. Files that are gone would cut Drover off.
   if (known != nullptr && IsFile(known->client_certificate) && IsFile(known->client_key)) {
     DROVER_ASSIGN_OR_RETURN(
@@ -235,6 +244,18 @@ StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::s
   }
   DROVER_RETURN_IF_ERROR(Register(session, found.file, "the generated cluster file"));
   return found.file;
+}
+
+StatusOr<ClusterFile> DiscoverAgain(Session& session, const ClusterFile& known) {
+  if (known.is_generated && !known.members.empty()) {
+    std::set<std::string> projects;
+    for (const ServiceRef& member : known.members) projects.insert(member.project);
+    StatusOr<ClusterFile> found = RegisterDiscovered(
+        session, projects, known.members.front().service, known.members, /*keeps_nodes=*/true);
+    if ((found.ok() && found->name == known.name) || IsRefusedLogin(found.status())) return found;
+  }
+  DROVER_RETURN_IF_ERROR(EnsureLogin(session, known, false));
+  return known;
 }
 
 StatusOr<Inspection> Inspect(const Environment& env, const ProcessVariables& variables,
@@ -288,6 +309,10 @@ StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspec
     return file.HasMemberIn(projects) && IsChosen(file, session.options().cluster);
   };
   if (prefers_known && std::ranges::count_if(registered, is_meant) == 1) {
+    const bool all_serve = !inspection.nodes.empty() && inspection.starting.empty() &&
+                           inspection.DescribeDown("").empty();
+    if (!known && all_serve)
+      return DiscoverAgain(session, *std::ranges::find_if(registered, is_meant));
     known = *std::ranges::find_if(registered, is_meant);
   }
   if (known) {

@@ -49,10 +49,16 @@ StatusOr<ClusterFile> ReadOwnClusterFile(const std::string& path, const Inspecti
 StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspection,
                                       bool prefers_known);
 
-// Asks the running nodes, also while a rollout is open. `choice` is as --cluster.
+// Asks the running nodes, also while a rollout is open. `choice` is as --cluster. With
+// `keeps_nodes`, a registered file stays if the new one has other nodes, or lacks its repository.
 StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::string>& projects,
                                          const std::string& choice,
-                                         const std::vector<ServiceRef>& more_members = {});
+                                         const std::vector<ServiceRef>& more_members = {},
+                                         bool keeps_nodes = false);
+
+// Brings the scheme, the login and the repository of a generated file up to date, if its nodes
+// answer. Gets a password if the cluster needs one.
+StatusOr<ClusterFile> DiscoverAgain(Session& session, const ClusterFile& known);
 
 // The registered cluster that shares a node with `file`; null if there is none.
 const ClusterFile* SameCluster(const std::vector<ClusterFile>& registered, const ClusterFile& file);

@@ -17,7 +17,8 @@ namespace {
 
 using ClusterStub = v1::ClusterService::Stub;
 
-// Empty if the cluster accepts the credentials in its file, or does not answer at all.
+}  // namespace
+
 StatusOr<AccessError> LoginRefusal(Session& session, const std::string& cluster) {
   v1::GetClusterRequest request;
   request.set_name(cluster);
@@ -26,8 +27,6 @@ StatusOr<AccessError> LoginRefusal(Session& session, const std::string& cluster)
   const AccessError error(response.cluster().problem(), response.cluster().access_fault());
   return error.IsOfLogin() ? error : AccessError();
 }
-
-}  // namespace
 
 StatusOr<std::vector<ClusterFile>> RegisteredClusters(Session& session) {
   v1::ListClustersRequest request;
@@ -69,9 +68,14 @@ Status EnsureLogin(Session& session, const ClusterFile& file, bool probe) {
     DROVER_ASSIGN_OR_RETURN(const AccessError refusal, LoginRefusal(session, file.name));
     if (refusal.text.empty()) return OkStatus();
   }
+  return AskForLogin(session, file);
+}
+
+Status AskForLogin(Session& session, const ClusterFile& file) {
+  const std::string path = PasswordPath(session.local()->state, file.name);
   bool applied = false;
   const auto attempt = [&](const std::string& user) -> StatusOr<AccessError> {
-    if (!is_ours || user != file.username) {
+    if (file.password_file != path || user != file.username) {
       DROVER_ASSIGN_OR_RETURN(const ClusterFile changed, file.WithLogin(user, path));
       DROVER_RETURN_IF_ERROR(Register(session, changed, "cluster " + file.name));
       applied = true;

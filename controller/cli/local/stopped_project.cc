@@ -7,6 +7,7 @@
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/cli/local/calls.h"
+#include "controller/cli/local/login.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/registry.h"
 #include "controller/cli/render/format.h"
@@ -17,11 +18,6 @@ namespace {
 using InspectedNodes = std::vector<InspectedNode>;
 
 constexpr Millis kDiscoveryPoll{1'000};
-
-bool IsRefusedLogin(const Status& status) {
-  return status.code() == StatusCode::kUnauthenticated ||
-         status.code() == StatusCode::kPermissionDenied;
-}
 
 std::string ClusterKey(const InspectedNode& node) {
   return node.service.project + "/" + node.cluster;

@@ -1,8 +1,10 @@
 #include "controller/cli/watch/watch.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "controller/cli/commands/cluster_now.h"
+#include "controller/cli/local/access_change.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/rollout.h"
@@ -32,15 +34,43 @@ class RolloutWatch {
   Exit Run() {
     const FollowEnd end = output_.Follow(stream_, [this](v1::WatchRolloutResponse& message) {
       const bool is_over = Take(message);
+      login_is_refused_ =
+          !is_over && std::ranges::count(message.events(), "cluster.error", &v1::Event::kind) > 0 &&
+          local::RefusesLogin(session_, rollout_);
       has_stopped_ = is_over && !HasReachedTarget(rollout_);
       if (has_stopped_) cluster_ = FetchClusterNow(session_, rollout_.cluster());
-      return is_over;
+      return is_over || login_is_refused_;
     });
-    if (end == FollowEnd::kOver) return Finish();
-    return output_.Leave(end, stream_.status(), "rollout", options_.id);
+    if (end != FollowEnd::kOver)
+      return output_.Leave(end, stream_.status(), "rollout", options_.id);
+    if (login_is_refused_) return LogInAgain();
+    if (options_.with_login && local::CanSupplyLogin(session_, rollout_)) return LogInFirst();
+    if (HasReachedTarget(rollout_)) local::FollowSecurityChange(session_, rollout_);
+    return Finish();
   }
 
  private:
+  Exit LogInFirst() {
+    session_.Say(
+        "The new container has security, so Drover needs a login before it stops the node.");
+    const Status supplied = local::SupplyLogin(session_);
+    return supplied.ok() ? options_.with_login() : session_.Fail(supplied);
+  }
+
+  // Nothing could verify it before the node had security.
+  Exit LogInAgain() {
+    session_.Say("OpenSearch runs with security now, but refuses that login.", Tone::kWarn);
+    if (const Status supplied = local::SupplyLogin(session_); !supplied.ok()) {
+      const Exit exit = session_.Fail(supplied);
+      session_.Say("To finish: drover rollout watch " + options_.id +
+                   " --user USER --password-file FILE");
+      return exit;
+    }
+    WatchOptions rest = options_;
+    rest.since = output_.since();
+    return Watch(session_, rest);
+  }
+
   Lines RenderHealth(const View& view) const {
     if (!has_stopped_) return {};
     return RenderWhetherUp(rollout_.cluster(), cluster_ ? &*cluster_ : nullptr, view);
@@ -126,7 +156,8 @@ class RolloutWatch {
   const bool is_short_;
   bool without_pause_ = false;  // stays false if the first events were skipped
   v1::Rollout rollout_;
-  bool has_stopped_ = false;            // before its target
+  bool has_stopped_ = false;  // before its target
+  bool login_is_refused_ = false;
   std::optional<v1::Cluster> cluster_;  // as it was then
   StepLog steps_;
   WatchOutput output_;

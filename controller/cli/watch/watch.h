@@ -3,6 +3,7 @@
 #define DROVER_CONTROLLER_CLI_WATCH_WATCH_H_
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -21,6 +22,9 @@ struct WatchOptions {
   std::optional<uint64_t> resumed_at = {};
   // The command goes on afterwards, so the ending offers no next step.
   bool is_preliminary = false;
+  // If set, it is called in place of the ending when the rollout was refused for lack of a login,
+  // and the command has got one. It gives the result.
+  std::function<Exit()> with_login = nullptr;
 };
 
 // The exit code says how the rollout stands. Ctrl-C and --timeout end the watch with kWatchEnded,
