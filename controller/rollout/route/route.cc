@@ -317,17 +317,7 @@ class Router {
   }
 
   [[nodiscard]] bool HasFailedOnUpgrade(const NodeSituation& node) const {
-    if (s_.upgrade == nullptr || s_.upgrade->plan->request.repair || !node.is_down ||
-        s_.upgrade->phase == Phase::kSucceeded || node.image != node.file_image)
-      return false;
-    for (size_t i = 0; i < s_.upgrade->members.size(); ++i) {
-      const PlannedMember& planned = s_.upgrade->plan->members[i];
-      const auto& failure = s_.upgrade->members[i].failure;
-      if (planned.host == node.member.host && planned.service == node.member.service &&
-          planned.to_image == node.image && failure && health::IsFaultOfContainer(failure->cause))
-        return true;
-    }
-    return false;
+    return node.is_down && node.image == node.file_image && s_.UpgradeFailedOn(node);
   }
 
   // The image of the goal, if nodes that are down need it. Otherwise they start on their own

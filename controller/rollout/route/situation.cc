@@ -13,13 +13,18 @@ namespace drover::rollout {
 namespace {
 
 // Between two such crashes, a node serves too briefly for the checks and gates of a rollout.
-bool KeepsCrashing(const health::NodeHealth& health, const ContainerView& container, Time now) {
+// The Engine forgets its count at each start, so a failure in the upgrade counts as the first
+// crash.
+bool KeepsCrashing(const health::NodeHealth& health, const ContainerView& container,
+                   bool has_failed_before, Time now) {
   constexpr Millis kShortRun = std::chrono::minutes(2);
-  return health::IsFaultOfContainer(health.cause) && container.restart_count > 1 &&
+  return health::IsFaultOfContainer(health.cause) &&
+         container.restart_count > (has_failed_before ? 0 : 1) &&
          now - container.started_at < kShortRun;
 }
 
-NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& world) {
+NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& world,
+                           const Situation& situation) {
   const std::string name = match.expected_name.empty() ? match.Name() : match.expected_name;
   NodeSituation node{*match.spec, DisplayName(spec, name, match.spec->host, match.spec->service)};
   node.has_agent = match.host != nullptr && match.host->connected;
@@ -32,8 +37,11 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
   }
   match.service = &service;
   const health::NodeHealth health = HealthOf(match, spec, world);
+  node.file_image = service.image;
+  if (service.container) node.image = service.container->image;
   node.is_down = (health.needs_start && match.node == nullptr) ||
-                 (service.container && KeepsCrashing(health, *service.container, world.at));
+                 (service.container && KeepsCrashing(health, *service.container,
+                                                     situation.UpgradeFailedOn(node), world.at));
   node.has_failed = node.is_down && health.HasFault();
   node.is_stuck = !node.is_down && IsStuck(service, health, world);
   const auto is_newer = [&](const NodeView& other) {
@@ -43,8 +51,6 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
                     std::ranges::any_of(world.cluster.nodes, is_newer) &&
                     JoinRefusal(world.cluster, *node.version).empty();
   node.state = health.what;
-  node.file_image = service.image;
-  if (service.container) node.image = service.container->image;
   return node;
 }
 
@@ -107,6 +113,19 @@ std::optional<Version> Situation::Newest() const {
   return newest;
 }
 
+bool Situation::UpgradeFailedOn(const NodeSituation& node) const {
+  if (upgrade == nullptr || upgrade->plan->request.repair || upgrade->phase == Phase::kSucceeded)
+    return false;
+  for (size_t i = 0; i < upgrade->members.size(); ++i) {
+    const PlannedMember& planned = upgrade->plan->members[i];
+    const auto& failure = upgrade->members[i].failure;
+    if (planned.host == node.member.host && planned.service == node.member.service &&
+        planned.to_image == node.image && failure && health::IsFaultOfContainer(failure->cause))
+      return true;
+  }
+  return false;
+}
+
 Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
                         const World& world) {
   Situation situation{.cluster = spec.name, .history = &history};
@@ -120,7 +139,7 @@ Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
   situation.emptied = world.unfinished_restore;
   situation.answers = world.cluster_error.empty();
   for (const Match& match : MatchMembers(spec, world)) {
-    situation.nodes.push_back(DescribeNode(match, spec, world));
+    situation.nodes.push_back(DescribeNode(match, spec, world, situation));
     if (situation.open != nullptr) AddProgress(*situation.open, &situation.nodes.back());
   }
   const std::optional<SnapshotView>& newest = world.adoptable;

@@ -51,6 +51,8 @@ struct Situation {
 
   [[nodiscard]] std::optional<Version> Oldest() const;
   [[nodiscard]] std::optional<Version> Newest() const;
+  // Whether the node has failed in `upgrade`, on the image that its container still has.
+  [[nodiscard]] bool UpgradeFailedOn(const NodeSituation& node) const;
 };
 
 // `world` was observed as for a repair, and with the newest snapshot.
