@@ -66,9 +66,19 @@ class Player {
     return nullptr;
   }
 
+  // "meanwhile start os-1"
+  std::function<void()> StartMeanwhile(const Step& step) {
+    for (SimHost& host : site_.hosts) {
+      if (std::ranges::count(step.details, "meanwhile start " + host.node()) > 0)
+        return [&host] { host.StartByHand(); };
+    }
+    return nullptr;
+  }
+
   bool RunCommand(const Step& step, const Words& words) {
     const std::string& verb = words.front();
     const std::function<bool()> during = Interruption(step);
+    site_.on_comparison = StartMeanwhile(step);
     if (verb == "drover") {
       const std::vector<std::string>& ids = owner_.drover.rollout_ids();
       owner_.Type(absl::StrReplaceAll(step.line, {{"REPOSITORY", simulation::kRepository},
@@ -90,6 +100,7 @@ class Player {
     } else {
       return false;
     }
+    site_.on_comparison = nullptr;
     is_output_current_ = true;
     return true;
   }
@@ -180,7 +191,8 @@ class Player {
       oracle_.Require(absl::StrContains(owner_.last_result.output, wanted) == (what == "says"),
                       "expected: `" + detail + "`");
     } else {
-      oracle_.Require(what == "interrupt", "file: `" + detail + "` is no expectation");
+      oracle_.Require(what == "interrupt" || detail.starts_with("meanwhile start os-"),
+                      "file: `" + detail + "` is no expectation");
     }
   }
 

@@ -56,6 +56,9 @@ class Site {
   Time recovers_at{};  // until then it answers without its indexes
   // After an agent has carried out an operation.
   std::function<void(SimHost&, const rollout::Verb&, const rollout::OperationEnd&)> on_operation;
+  // Once, before an agent compares a container with its files. Plans need that, and diagnoses do
+  // not.
+  std::function<void()> on_comparison;
 };
 
 // Only one can exist at a time, because it starts the clock anew.

@@ -241,8 +241,11 @@ void SiteHosts::Ask(const std::string& host, const Done<T>& done,
 void SiteHosts::InspectProject(const std::string& host, const std::string& /*project*/,
                                const fleet::ProjectQuestion& question, Millis /*timeout*/,
                                Done<rollout::ProjectView> done) {
-  Ask<rollout::ProjectView>(
-      host, done, [&](Link& link) { return Inspect(fleet_, *link.site, *link.host, question); });
+  Ask<rollout::ProjectView>(host, done, [&](Link& link) {
+    if (!question.compared_services.empty() && link.site->on_comparison)
+      std::exchange(link.site->on_comparison, nullptr)();
+    return Inspect(fleet_, *link.site, *link.host, question);
+  });
 }
 
 void SiteHosts::ListTags(const std::string& host, const std::string& /*image*/, bool host_only,

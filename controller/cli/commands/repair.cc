@@ -111,6 +111,11 @@ Exit ShowDiagnosis(Session& session, const PlanArgs& args, const v1::PlanRepairR
   return session.Show(response, lines);
 }
 
+// How a repair goes on that has found no node to start.
+Exit ContinueIfWell(const v1::PlanRepairResponse& response, const std::function<Exit()>& next) {
+  return response.checks().empty() && response.advice().empty() ? next() : Exit::kRefused;
+}
+
 Exit FollowRepair(Session& session, const WatchOptions& options) {
   if (const Status found = local::DiscoverOnceStarted(session, options.id); !found.ok()) {
     const Exit exit = session.Fail(found);
@@ -176,7 +181,10 @@ Exit StartDownNodes(Session& session, const RepairArgs& args, const std::functio
   v1::PlanRepairResponse response;
   const grpc::Status status = AskForRepair(session, args, false, response, request);
   if (!status.ok()) return session.Fail(status);
-  if (response.nodes().empty()) return ShowDiagnosis(session, args, response);
+  if (response.nodes().empty()) {
+    const Exit shown = ShowDiagnosis(session, args, response);
+    return shown == Exit::kOk ? ContinueIfWell(response, next) : shown;
+  }
   if (!response.has_plan() || IsBlocked(response.plan())) {
     session.Show(response, RenderRepair(response, session.OutView()));
     session.Say(
@@ -297,8 +305,7 @@ Exit RepairNodes(Session& session, RepairArgs args, const std::function<Exit()>&
     if (!all_run) session.Explain(RenderAdvice(response.advice(), ExplanationView(session)));
     if (const std::optional<Exit> exit = ChangeVolumes(session, args, offer, next)) return *exit;
   }
-  if (!all_run) return StartDownNodes(session, args, next);
-  return response.checks().empty() && response.advice().empty() ? next() : Exit::kRefused;
+  return all_run ? ContinueIfWell(response, next) : StartDownNodes(session, args, next);
 }
 
 Exit Repair(Session& session, const RepairArgs& args) {
