@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "controller/cli/commands/campaign.h"
+#include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/repair.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/render/short/short_ending.h"
@@ -135,7 +137,7 @@ class RouteFollower {
       case v1::ROUTE_STEP_ABORT:
         return Ask(&RouteStub::AbortRollout);
       case v1::ROUTE_STEP_NONE:
-        return Exit::kOk;
+        return args_.dry_run ? Exit::kOk : ExitByNodes(session_, command_.request.goal().cluster());
       default:
         session_.SayLines(RenderNextSteps(route_.choices(), session_.ErrView()));
         session_.Fail("refused: this is your decision; nothing was changed");
@@ -198,6 +200,17 @@ class RouteFollower {
 
 Exit ReachGoal(Session& session, const PlanArgs& args, const GoalCommand& command) {
   return RouteFollower(session, args, command).Run();
+}
+
+Exit ExitByNodes(Session& session, const std::string& cluster) {
+  const std::optional<v1::Cluster> now = FetchClusterNow(session, cluster);
+  // An older controller has no verdict.
+  if (!now || !now->has_verdict() || now->verdict().state() == "unknown" ||
+      std::cmp_greater_equal(now->verdict().nodes_up(), now->members_size()))
+    return Exit::kOk;
+  session.Say("Not every node is in the cluster. To see why: drover repair " + cluster,
+              Tone::kWarn);
+  return Exit::kProblems;
 }
 
 bool MayContinue(Session& session, const PlanArgs& args) {

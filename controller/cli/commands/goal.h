@@ -24,6 +24,9 @@ inline constexpr char kDryRunEnding[] =
 // Of `args` it reads the cluster, the waivers, --yes, --continue, --detach and --dry-run.
 Exit ReachGoal(Session& session, const PlanArgs& args, const GoalCommand& command);
 
+// The exit code of a command that has met its goal without a rollout that verifies the nodes.
+Exit ExitByNodes(Session& session, const std::string& cluster);
+
 // Whether the owner can be asked about a paused rollout, or has answered with --continue.
 bool MayContinue(Session& session, const PlanArgs& args);
 

@@ -41,7 +41,9 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
   // Scripts get every event.
   const uint64_t since = session.is_table() ? rollout.sequence() : 0;
   const Exit exit = Watch(session, {.id = rollout.id(), .since = since});
-  return (returned || args.may_continue) && exit == Exit::kAborted ? Exit::kOk : exit;
+  return (returned || args.may_continue) && exit == Exit::kAborted
+             ? ExitByNodes(session, rollout.cluster())
+             : exit;
 }
 
 // The options also replace one that does not work.
