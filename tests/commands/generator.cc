@@ -40,7 +40,8 @@ class Generator {
                             step.line.starts_with("drover rollback");
       if (has_goal && step.line.ends_with("--yes")) step.line += Maybe(25, " --continue");
     }
-    sequence_.goal = OneOf({"advice", "upgrade", "upgrade", "patch", "rollback", "rollback"});
+    if (sequence_.seed % 2 == 1)
+      sequence_.goal = OneOf({"upgrade", "upgrade", "patch", "rollback", "rollback"});
     return std::move(sequence_);
   }
 

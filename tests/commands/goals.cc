@@ -120,9 +120,9 @@ void ReachGoal(Owner& owner, const Sequence& sequence) {
     // After a refusal, OpenSearch may only be delaying the replicas of a node that has left.
     owner.drover.Pass(owner.last_result.exit == 2 ? 70s : 15s);
     missing = goes_back ? MissesOldVersion(owner) : MissesImage(owner, image);
-    if (missing.empty()) return;
+    if (missing.empty()) break;
   }
-  owner.oracle.Require(false, "goal: after two commands, " + missing);
+  owner.oracle.Judge(Rule::kGoal, missing.empty(), "after two commands, " + missing);
 }
 
 }  // namespace drover::commands

@@ -1,6 +1,8 @@
 // drover_commands: plays case files, or the sequences of a range of seeds.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iostream>
 
 #include "common/base/files.h"
@@ -14,7 +16,7 @@ struct Options {
   std::vector<std::string> files;
   std::string model_state, cluster_file;
   uint64_t seeds = 200, from = 1, failures = 1;
-  bool transcript = false, as_drawn = false;
+  bool transcript = false, as_drawn = false, all_rules = false;
 };
 
 bool PlayFile(const std::string& path, const Options& options) {
@@ -34,15 +36,29 @@ void Report(const Sequence& drawn, const Verdict& verdict, const Options& option
   std::cout << std::endl;  // NOLINT(performance-avoid-endl): a long run shows it at once
 }
 
+// A rule that no longer recognizes Drover's output would otherwise pass in silence.
+bool ReportRules(const RuleCounts& applied) {
+  std::cout << "# applied:";
+  for (size_t i = 0; i < applied.size(); ++i)
+    std::cout << (i == 0 ? " " : ", ") << kRuleNames.at(i) << " " << applied.at(i);
+  std::cout << "\n";
+  const auto unused = static_cast<size_t>(std::ranges::find(applied, 0) - applied.begin());
+  if (unused == applied.size()) return true;
+  std::cout << "# broken: the rule `" << kRuleNames.at(unused) << "` was never applied\n";
+  return false;
+}
+
 bool PlaySeeds(const Options& options) {
   const auto began = std::chrono::steady_clock::now();
   uint64_t played = 0, failed = 0;
   int commands = 0, rollouts = 0;
+  RuleCounts applied = {};
   for (; played < options.seeds && failed < options.failures; ++played) {
     const Sequence sequence = GenerateSequence(options.from + played);
     const Verdict verdict = Play(sequence);
     commands += verdict.commands;
     rollouts += verdict.rollouts;
+    std::ranges::transform(applied, verdict.applied, applied.begin(), std::plus());
     if (verdict.violation.empty()) {
       if (options.transcript && options.seeds == 1) std::cout << verdict.transcript;
       continue;
@@ -50,6 +66,7 @@ bool PlaySeeds(const Options& options) {
     ++failed;
     Report(sequence, verdict, options);
   }
+  if (options.all_rules && played == options.seeds && !ReportRules(applied)) ++failed;
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   std::cout << played << " runs, " << failed << " failed, " << commands << " commands, " << rollouts
             << " rollouts, " << took.count() << " s\n";
@@ -64,6 +81,7 @@ int Main(int argc, char** argv) {
   app.add_option("--from", options.from, "The first seed (1)");
   app.add_option("--failures", options.failures, "Stop after this many (1)");
   app.add_flag("--transcript", options.transcript, "Print the commands and their output");
+  app.add_flag("--all-rules", options.all_rules, "Fail if the seeds leave a rule unapplied");
   app.add_flag("--as-drawn", options.as_drawn, "Do not shorten a sequence that fails");
   app.add_option("--describe-model", options.model_state, "Print what Drover reads in this state");
   app.add_option("--describe-cluster", options.cluster_file, "The same of a real cluster's file");

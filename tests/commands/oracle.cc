@@ -4,21 +4,28 @@
 
 #include <algorithm>
 
-#include "tests/commands/output.h"
-
 namespace drover::commands {
 namespace {
 
-constexpr int kRolledBack = 6;
+constexpr int kRolledBack = 6, kProblems = 10;
 
 bool IsRefusal(int exit) { return exit == 1 || exit == 2 || exit == 3 || exit == 8; }
 
-// The version in "Upgraded to 2.19.4. It has …".
-std::optional<std::string> VersionAfter(const std::string& output, const std::string& label) {
-  const std::optional<std::string> rest = TextAfter(output, label);
-  if (!rest) return std::nullopt;
-  const std::string word = rest->substr(0, rest->find(' '));
-  return word.substr(0, word.find_last_of("0123456789") + 1);
+bool IsAnyOf(const std::string& command, std::initializer_list<const char*> names) {
+  return std::ranges::any_of(names, [&command](const std::string& name) {
+    return (command + " ").starts_with("drover " + name + " ");
+  });
+}
+
+bool OnlyPlans(const std::string& command) {
+  return absl::StrContains(command, " --plan") || absl::StrContains(command, " --dry-run") ||
+         IsAnyOf(command, {"plan"});
+}
+
+bool OnlyShows(const std::string& command) {
+  return OnlyPlans(command) ||
+         IsAnyOf(command, {"status", "events", "logs", "leftovers", "rollout show", "rollout ls",
+                           "cluster show", "cluster check", "host ls", "host show"});
 }
 
 }  // namespace
@@ -30,6 +37,11 @@ Oracle::Oracle(const Site& site, Installation& drover)
 
 void Oracle::Require(bool holds, const std::string& violation) {
   if (!holds && violation_.empty()) violation_ = violation;
+}
+
+void Oracle::Judge(Rule rule, bool holds, const std::string& otherwise) {
+  ++applied_.at(static_cast<size_t>(rule));
+  Require(holds, Name(rule) + ": " + otherwise);
 }
 
 void Oracle::OnWritten(Document document) {
@@ -103,6 +115,9 @@ void Oracle::BeforeCommand() {
   was_working_ = drover_.IsWorking();
   started_at_ = Now();
   missing_before_ = MissingDocuments();
+  nodes_before_.clear();
+  for (const SimHost& host : site_.hosts)
+    nodes_before_.push_back({host.file_image(), host.Facts().version, host.changes().starts});
   present_before_.clear();
   if (site_.cluster.HasManager()) present_before_ = site_.cluster.Documents();
 }
@@ -124,9 +139,10 @@ void Oracle::AcceptLoss(const std::string& rollout, const std::string& output) {
   }
   lossy_rollout_ = rollout;
   // The plan of a revert does not promise a number.
-  Require(!loss->since || loss->is_uncounted || loss->count.value_or(0) >= dropped,
-          "loss: the plan drops " + std::to_string(dropped) + " documents, and counts " +
-              std::to_string(loss->count.value_or(0)));
+  if (!loss->since || loss->is_uncounted) return;
+  Judge(Rule::kLossCount, loss->count.value_or(0) >= dropped,
+        "the plan drops " + std::to_string(dropped) + " documents, and counts " +
+            std::to_string(loss->count.value_or(0)));
 }
 
 void Oracle::OnStarted(const std::string& rollout, const std::string& command,
@@ -138,81 +154,126 @@ void Oracle::OnStarted(const std::string& rollout, const std::string& command,
     rolled_back_at_ = started_at_;
 }
 
-void Oracle::CheckImages(const Goal& goal, const std::string& output, bool must_serve) {
+void Oracle::CheckImages(Rule rule, const Goal& goal, const std::string& output) {
   for (const SimHost& host : site_.hosts) {
     const std::string image = host.Container().image;
     const bool is_asked_for =
         (goal.image.empty() || image == goal.image) && TagOf(image).starts_with(goal.version);
-    Require(is_asked_for, "success: " + host.node() + " runs " + image);
-    if (!must_serve) continue;
-    Require(site_.Serves(host), "success: " + host.node() + " does not serve");
+    Judge(rule, is_asked_for, host.node() + " runs " + image);
+    if (rule == Rule::kNothingToDo) continue;
+    Judge(rule, site_.Serves(host), host.node() + " does not serve");
     // A backup starts the same container again, whatever the owner has written in its file.
     const bool warns = absl::StrContains(output, "names " + TagOf(host.file_image()) + ", but");
-    Require(host.file_image() == image || goal.version.empty() || warns,
-            "success: the file of " + host.node() + " names " + host.file_image());
+    Judge(rule, host.file_image() == image || goal.version.empty() || warns,
+          "the file of " + host.node() + " names " + host.file_image());
+  }
+}
+
+void Oracle::CheckRepair(const std::string& version, const std::string& output) {
+  for (size_t i = 0; i < site_.hosts.size(); ++i) {
+    const SimHost& host = site_.hosts[i];
+    const NodeBefore& before = nodes_before_[i];
+    if (host.changes().starts == before.starts) continue;
+    const std::string image = host.Container().image;
+    const std::string started = "it has started " + host.node() + " on " + image;
+    Judge(Rule::kRepair, TagOf(image).starts_with(version), started + ", and names " + version);
+    Judge(Rule::kRepair, host.file_image() == image, started + ", which its file does not name");
+    // The plan of a repair that is resumed was in the output of an earlier command.
+    if (drover_.rollout_ids().size() == rollouts_before_) continue;
+    Judge(Rule::kRepair,
+          image == before.file_image || absl::StrContains(output, "set " + image + " "),
+          started + ", which neither the owner's file nor the plan names");
+  }
+}
+
+// Of a rollback that only had to end the upgrade.
+void Oracle::CheckAbort() {
+  Judge(Rule::kAbort, !drover_.IsOpen(open_before_), "the upgrade is still open");
+  Judge(Rule::kLoss, MissingDocuments() <= missing_before_, "the abort has lost documents");
+  for (size_t i = 0; i < site_.hosts.size(); ++i) {
+    const SimHost& host = site_.hosts[i];
+    const bool has_started = host.changes().starts > nodes_before_[i].starts;
+    Judge(Rule::kAbort, !has_started || host.Facts().version <= nodes_before_[i].data_version,
+          "it has upgraded the data of " + host.node());
   }
 }
 
 bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
-  if (result.exit != 0 && result.exit != kRolledBack) return false;
+  if (result.exit != 0 && result.exit != kRolledBack && result.exit != kProblems) return false;
+  const bool shows_the_past = IsAnyOf(command, {"rollout watch"}) && open_before_.empty();
+  if (OnlyShows(command) || shows_the_past) return false;
+  CheckExitCode(command, result);
   const std::vector<std::string>& ids = drover_.rollout_ids();
   const bool has_started = ids.size() > rollouts_before_;
-  const std::string ended = has_started ? ids.back() : open_before_;
   // A command may take several steps, and its last plan says what it has reached.
   const size_t last_plan = result.output.rfind("\n  Checks ");
   const std::string output = result.output.substr(last_plan == std::string::npos ? 0 : last_plan);
-  Goal goal = goals_[ended];
-  if (command.starts_with("drover upgrade ") && !has_started)
-    goal = {OptionOf(command, "--to"), OptionOf(command, "--image")};
-  if (ended.empty() || drover_.IsOpen(ended)) {
-    // It has found nothing to do.
-    if (command.starts_with("drover upgrade ") && !absl::StrContains(command, " --dry-run"))
-      CheckImages(goal, output, /*must_serve=*/false);
+  const std::optional<Ending> ending = ReadEnding(output);
+  Require(ending.has_value(), "unread: it exits with " + std::to_string(result.exit) +
+                                  ", and the oracle does not know its ending");
+  if (!ending) return false;
+  const Rule rule = ending->rule;
+  const bool is_upgrade = IsAnyOf(command, {"upgrade"});
+  Goal goal = is_upgrade ? Goal{OptionOf(command, "--to"), OptionOf(command, "--image")}
+                         : goals_[has_started ? ids.back() : open_before_];
+  if (rule == Rule::kNothingToDo) {
+    CheckImages(rule, is_upgrade ? goal : Goal(), output);
     return false;
   }
-  if (const auto version = VersionAfter(output, "Upgraded to ")) {
-    Require(goal.version.empty() || goal.version == *version, "success: it names " + *version);
-    goal.version = *version;
-    rolled_back_at_.reset();
-  } else if (const auto old = VersionAfter(output, "Rolled back to ")) {
-    goal = {*old};
-  } else if (absl::StrContains(output, "Reverted the rollback")) {
-    rolled_back_at_.reset();
-  } else if (!absl::StrContains(output, "\nRestarted") &&
-             !absl::StrContains(output, "\nBacked up")) {
+  if (rule == Rule::kAbort) {
+    CheckAbort();
     return false;
   }
-  CheckImages(goal, output, /*must_serve=*/true);
+  if (rule == Rule::kRepair) {
+    CheckRepair(ending->version, output);
+    if (!is_upgrade) return false;
+  } else if (rule == Rule::kUpgrade) {
+    Judge(rule, goal.version.empty() || goal.version == ending->version,
+          "it names " + ending->version);
+    goal.version = ending->version;
+  } else if (rule == Rule::kRollback) {
+    goal = {ending->version};
+  }
+  if (rule == Rule::kUpgrade || rule == Rule::kRevert) rolled_back_at_.reset();
+  CheckImages(rule, goal, output);
   // A restart does not bring back what was missing before it.
-  Require(MissingDocuments() <= (goal.version.empty() ? missing_before_ : 0),
-          "loss: " + std::to_string(MissingDocuments()) + " documents are missing after a success");
+  Judge(Rule::kLoss, MissingDocuments() <= (goal.version.empty() ? missing_before_ : 0),
+        std::to_string(MissingDocuments()) + " documents are missing after a success");
   return true;
+}
+
+void Oracle::CheckExitCode(const std::string& command, const Result& result) {
+  if (result.exit != 0) return;
+  for (const SimHost& host : site_.hosts) {
+    Judge(Rule::kServing, site_.Serves(host),
+          "`" + command + "` exits with 0, and " + host.node() + " is out of the cluster");
+  }
 }
 
 bool Oracle::AfterCommand(const std::string& command, const Result& result) {
   const std::vector<std::string>& ids = drover_.rollout_ids();
   if (ids.size() > rollouts_before_) OnStarted(ids.back(), command, result);
-  const bool only_plans = absl::StrContains(command, " --plan") ||
-                          absl::StrContains(command, " --dry-run") ||
-                          command.starts_with("drover plan");
   // However a rollout ends, it restores the owner's settings, also those that it has adopted.
   const bool only_restores = ids.size() > rollouts_before_ && site_.cluster.settings == settings_ &&
                              changes_before_.starts_with(HostChanges());
-  Require(
-      was_working_ || !HasChanged() || only_restores || (!IsRefusal(result.exit) && !only_plans),
-      "refusal: it has changed the cluster or a host");
-  const bool is_script =
-      !absl::StrContains(command, " --continue") &&
-      (command.starts_with("drover upgrade") || command.starts_with("drover re"));
-  Require(!is_script || was_working_ || open_before_.empty() ||
-              (drover_.IsOpen(open_before_) && !HasChanged()),
-          "script: it has resumed or ended a paused rollout without --continue");
+  if (!was_working_ && (IsRefusal(result.exit) || OnlyPlans(command)))
+    Judge(Rule::kRefusal, !HasChanged() || only_restores, "it has changed the cluster or a host");
+  const bool is_script = !absl::StrContains(command, " --continue") &&
+                         IsAnyOf(command, {"upgrade", "restart", "repair"});
+  if (is_script && !was_working_ && !open_before_.empty()) {
+    Judge(Rule::kScript, drover_.IsOpen(open_before_) && !HasChanged(),
+          "it has resumed or ended a paused rollout without --continue");
+  }
   newest_version_ = NewestVersion();
   const auto says = [&result](const char* text) { return absl::StrContains(result.output, text); };
   const bool says_all_is_well = says("othing needs attention") || says("nothing to repair") ||
                                 (says("nothing to undo") && site_.cluster.HasManager());
-  Require(!says_all_is_well || drover_.IsWorking() || MissingDocuments() == 0,
-          "status: it says that all is well, and documents are missing");
+  if (says_all_is_well && !drover_.IsWorking()) {
+    Judge(Rule::kStatus, MissingDocuments() == 0,
+          "it says that all is well, and documents are missing");
+  }
+  if (ShowsBlock(result.output) && !OnlyShows(command))
+    Judge(Rule::kBlock, result.exit != 0, "it exits with 0, and one of its checks blocks");
   return CheckSuccess(command, result);
 }
 

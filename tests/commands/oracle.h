@@ -6,8 +6,11 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "tests/commands/installation.h"
+#include "tests/commands/output.h"
+#include "tests/commands/rules.h"
 
 namespace drover::commands {
 
@@ -18,6 +21,9 @@ class Oracle {
   // The first one, as "RULE: text"; empty if there is none.
   [[nodiscard]] const std::string& violation() const { return violation_; }
   void Require(bool holds, const std::string& violation);
+  // The same for a rule. Call it only if the rule applies, because that is counted.
+  void Judge(Rule rule, bool holds, const std::string& otherwise);
+  [[nodiscard]] const RuleCounts& applied() const { return applied_; }
 
   void OnWritten(Document document);
   void OnDeleted(const std::vector<Document>& documents);
@@ -38,6 +44,10 @@ class Oracle {
   struct Goal {
     std::string version = {}, image = {};  // empty: any
   };
+  struct NodeBefore {
+    std::string file_image, data_version;
+    int starts = 0;
+  };
 
   [[nodiscard]] std::string HostChanges() const;
   [[nodiscard]] std::string Changes() const;
@@ -45,12 +55,16 @@ class Oracle {
   void OnStarted(const std::string& rollout, const std::string& command, const Result& result);
   void AcceptLoss(const std::string& rollout, const std::string& output);
   bool CheckSuccess(const std::string& command, const Result& result);
-  void CheckImages(const Goal& goal, const std::string& output, bool must_serve);
+  void CheckImages(Rule rule, const Goal& goal, const std::string& output);
+  void CheckRepair(const std::string& version, const std::string& output);
+  void CheckAbort();
+  void CheckExitCode(const std::string& command, const Result& result);
 
   const Site& site_;
   Installation& drover_;
   const std::map<std::string, std::string> settings_;
   std::string violation_, newest_version_;
+  RuleCounts applied_ = {};
 
   std::map<Document, Time> acknowledged_;
   std::set<Document> given_up_;         // by a plan that the owner has confirmed
@@ -61,6 +75,7 @@ class Oracle {
   // Before the present command.
   std::string changes_before_, open_before_;
   size_t rollouts_before_ = 0, missing_before_ = 0;
+  std::vector<NodeBefore> nodes_before_;  // like the hosts
   Time started_at_;
   bool was_working_ = false;
   std::map<std::string, std::vector<Document>> present_before_;  // by index

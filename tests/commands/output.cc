@@ -6,6 +6,7 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "tests/commands/sequence.h"
@@ -81,6 +82,40 @@ std::string OptionOf(const std::string& command, const std::string& option) {
   const std::string rest = TextAfter(command, " " + option + " ").value_or("");
   return rest.substr(0, rest.find(' '));
 }
+
+std::optional<Ending> ReadEnding(const std::string& output) {
+  // A version follows those that end with a space.
+  static const std::map<std::string, Rule> kEndings = {
+      {"\nUpgraded to ", Rule::kUpgrade},
+      {"\nRolled back to ", Rule::kRollback},
+      {": rolled back\n", Rule::kAbort},
+      {"\nReverted the rollback", Rule::kRevert},
+      {"\nRestarted", Rule::kRestart},
+      {"\nBacked up", Rule::kBackup},
+      {"\nSearch is up, on ", Rule::kRepair},
+      {" already runs ", Rule::kNothingToDo},
+      {"; its last upgrade is already undone", Rule::kNothingToDo},
+      {"Drover has not upgraded it", Rule::kNothingToDo},
+      {"has already ended, and has changed nothing", Rule::kNothingToDo},
+      {"there is nothing to repair", Rule::kNothingToDo}};
+  const std::string text = "\n" + output;
+  std::optional<Ending> ending;
+  size_t last = 0;
+  for (const auto& [words, rule] : kEndings) {
+    const size_t at = text.rfind(words);
+    if (at == std::string::npos || at < last) continue;
+    last = at;
+    ending = Ending{rule};
+    if (!words.ends_with(' ')) continue;
+    const size_t begin = at + words.size();
+    const std::string word =
+        text.substr(begin, text.find_first_not_of("0123456789.", begin) - begin);
+    ending->version = word.substr(0, word.find_last_not_of('.') + 1);
+  }
+  return ending;
+}
+
+bool ShowsBlock(const std::string& output) { return absl::StrContains(output, "\n  block  "); }
 
 std::optional<AnnouncedLoss> ReadLoss(const std::string& output) {
   std::string row = TextAfter(output, "\n  Data       ").value_or("no loss");

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/time.h"
+#include "tests/commands/rules.h"
 
 namespace drover::commands {
 
@@ -19,6 +20,17 @@ std::optional<std::string> TextAfter(const std::string& output, const std::strin
 
 // The word after an option of a command line; empty if it has none.
 std::string OptionOf(const std::string& command, const std::string& option);
+
+// The sentence with which a command reports its success.
+struct Ending {
+  Rule rule = Rule::kNothingToDo;  // that judges it
+  std::string version = {};        // empty if it names none
+};
+// The last one, since a command may take several steps. No value if there is none.
+std::optional<Ending> ReadEnding(const std::string& output);
+
+// Whether it lists a check that blocks.
+bool ShowsBlock(const std::string& output);
 
 // What the plan of a rollback or revert says that it loses.
 struct AnnouncedLoss {

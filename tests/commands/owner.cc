@@ -3,7 +3,6 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
 
-#include <absl/strings/str_cat.h>
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <sstream>
@@ -54,6 +53,14 @@ bool HasGoal(const std::string& command) {
                        {"drover upgrade", "drover restart", "drover rollback", "drover repair"});
 }
 
+// Without --continue, a script learns from the exit code that there was nothing to roll back.
+int ExitOfRepetition(const std::string& command) {
+  const bool is_refused =
+      command.starts_with("drover rollback") &&
+      (!absl::StrContains(command, " --continue") || absl::StrContains(command, " --tier"));
+  return is_refused ? 1 : 0;
+}
+
 // These lead to no fix. To dismiss a problem is to accept it.
 bool IsDetour(const std::string& command) {
   return StartsWithAny(command,
@@ -101,8 +108,11 @@ const Result& Owner::Type(const std::string& command, const std::function<bool()
   }
   if (has_succeeded_ && StartsWithAny(command, {"drover upgrade", "drover rollback"})) {
     const size_t length = transcript.size();
-    Run(command, nullptr);
-    oracle.Require(!oracle.HasChanged(), "repeat: the same command has changed something again");
+    const int exit = Run(command, nullptr).exit;
+    oracle.Judge(Rule::kRepeat, !oracle.HasChanged(),
+                 "the same command has changed something again");
+    oracle.Judge(Rule::kRepeat, exit == ExitOfRepetition(command),
+                 "the same command exits with " + std::to_string(exit));
     if (oracle.violation().empty()) transcript.resize(length);
   }
   if (oracle.MissingDocuments() > 0 && site.cluster.HasManager() && !drover.IsWorking())
@@ -149,10 +159,6 @@ void Owner::Follow(const std::string& printed, const std::function<bool()>& duri
       printed.starts_with("drover restart") ? running.substr(0, running.find('-')) : target_;
   std::string command = absl::StrReplaceAll(
       printed, {{" IMAGE", " " + ImageOf(version + "-fixed")}, {" VERSION", " " + target_}});
-  const bool may_stop_all =
-      StartsWithAny(command, {"drover upgrade", "drover restart", "drover cluster adopt"});
-  if (may_stop_all && site.hosts.size() == 1 && !absl::StrContains(command, "--accept-downtime"))
-    command += " --accept-downtime";
   // As in a terminal, where the owner confirms.
   if (StartsWithAny(command, {"drover rollout resume", "drover rollout abort"}))
     command += " --watch";
@@ -161,11 +167,11 @@ void Owner::Follow(const std::string& printed, const std::function<bool()>& duri
     command += " --continue";
   if (!IsDetour(command) && !absl::StrContains(command, " --yes")) command += " --yes";
   const Result& result = Type(command, during);
-  oracle.Require(result.exit != 1, "printed: `" + printed + "` fails: " +
-                                       result.output.substr(0, result.output.find('\n')));
+  oracle.Judge(Rule::kPrinted, result.exit != 1,
+               "`" + printed + "` fails: " + result.output.substr(0, result.output.find('\n')));
   const std::vector<std::string> next = PrintedCommands(result.output);
-  oracle.Require(result.exit != 2 || next.empty() || next != std::vector{printed},
-                 "printed: the refusal of `" + printed + "` leads only to itself");
+  oracle.Judge(Rule::kPrinted, result.exit != 2 || next.empty() || next != std::vector{printed},
+               "the refusal of `" + printed + "` leads only to itself");
 }
 
 void Owner::Heal() {
@@ -191,11 +197,12 @@ void Owner::SendRequestsLeftByClose() {
 
 void Owner::FollowAdvice() {
   drover.Pass(kCrashTime);
+  if (oracle.Trouble().empty()) return;
   std::vector<std::string> advice = {"drover status"};
   std::set<std::string> tried;
   for (int turn = 0; turn < kMostCommands && oracle.violation().empty(); ++turn) {
     SendRequestsLeftByClose();
-    if (oracle.Trouble().empty()) return;
+    if (oracle.Trouble().empty()) break;
     std::erase_if(advice,
                   [&tried](const auto& one) { return IsDetour(one) || tried.contains(one); });
     if (advice.empty()) break;
@@ -220,13 +227,8 @@ void Owner::FollowAdvice() {
       drover.Pass(kCrashTime);
     }
     advice.insert(advice.begin(), printed.begin(), printed.end());
-    // Once another try has failed, the owner reads what else the command takes.
-    if (const std::string version = OptionOf(next, "--to");
-        !version.empty() && absl::StrContains(last_result.output, "it also takes a fixed image"))
-      advice.insert(advice.begin(), absl::StrCat("drover upgrade shop --to ", version, " --image ",
-                                                 ImageOf(version + "-fixed")));
   }
-  oracle.Require(oracle.Trouble().empty(), "dead end: " + oracle.Trouble());
+  oracle.Judge(Rule::kDeadEnd, oracle.Trouble().empty(), oracle.Trouble());
 }
 
 }  // namespace drover::commands

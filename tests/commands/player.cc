@@ -36,7 +36,7 @@ class Player {
       sequence_.goal == "advice" ? owner_.FollowAdvice() : ReachGoal(owner_, sequence_);
     }
     return {oracle_.violation(), std::move(owner_.transcript), owner_.commands,
-            static_cast<int>(owner_.drover.rollout_ids().size())};
+            static_cast<int>(owner_.drover.rollout_ids().size()), oracle_.applied()};
   }
 
  private:

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "tests/commands/rules.h"
 #include "tests/commands/sequence.h"
 
 namespace drover::commands {
@@ -12,6 +13,7 @@ struct Verdict {
   std::string violation;  // "RULE: text"; empty if there is none
   std::string transcript;
   int commands = 0, rollouts = 0;
+  RuleCounts applied = {};
 
   [[nodiscard]] std::string Rule() const { return violation.substr(0, violation.find(':')); }
 };
