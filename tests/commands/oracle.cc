@@ -28,6 +28,12 @@ bool OnlyShows(const std::string& command) {
                            "cluster show", "cluster check", "host ls", "host show"});
 }
 
+// They pass a request to a rollout, and do not wait for what becomes of the nodes.
+bool OnlyAsks(const std::string& command) {
+  return IsAnyOf(command, {"rollout pause", "rollout abort", "rollout resume", "rollout close"}) &&
+         !absl::StrContains(command, " --watch");
+}
+
 }  // namespace
 
 Oracle::Oracle(const Site& site, Installation& drover)
@@ -201,7 +207,7 @@ void Oracle::CheckAbort() {
 bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
   if (result.exit != 0 && result.exit != kRolledBack && result.exit != kProblems) return false;
   const bool shows_the_past = IsAnyOf(command, {"rollout watch"}) && open_before_.empty();
-  if (OnlyShows(command) || shows_the_past) return false;
+  if (OnlyShows(command) || shows_the_past || OnlyAsks(command)) return false;
   CheckExitCode(command, result);
   const std::vector<std::string>& ids = drover_.rollout_ids();
   const bool has_started = ids.size() > rollouts_before_;
