@@ -215,6 +215,9 @@ bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
   const size_t last_plan = result.output.rfind("\n  Checks ");
   const std::string output = result.output.substr(last_plan == std::string::npos ? 0 : last_plan);
   const std::optional<Ending> ending = ReadEnding(output);
+  // With --unattended, this code also reports the problems of a cluster that was not changed.
+  if (!ending && result.exit == kProblems && absl::StrContains(command, " --unattended"))
+    return false;
   Require(ending.has_value(), "unread: it exits with " + std::to_string(result.exit) +
                                   ", and the oracle does not know its ending");
   if (!ending) return false;
