@@ -17,3 +17,6 @@ drover_test(drover_rollout_test unit
     red_indexes_test.cc repair_test.cc safeguards_test.cc snapshotting_test.cc wanted_image_test.cc snapshot_inventory_test.cc
     node_return_test.cc repeated_checks_test.cc goals_test.cc serving_test.cc
   DEPENDS drover_world_builder drover_index_calls drover_rollout drover_base)
+
+# Apart from the others, so that a mutation of route.cc needs only this one built.
+drover_test(drover_route_test unit SOURCES route_test.cc DEPENDS drover_rollout drover_base)
