@@ -103,6 +103,19 @@ TEST_F(FailedRollbackTest, StartsTheNodeOfTierOneAgain) {
   EXPECT_EQ(Running(h), 3);
 }
 
+TEST_F(FailedRollbackTest, AnAbortOfTierOneFinishesTheMoveAndStartsTheNode) {
+  std::string name;
+  Harness h = TierOne([](const Harness&) { return true; }, &name);
+  h.override = FailMoves(/*nothing_moved=*/false);
+  h.Run();
+  ASSERT_EQ(h.rollout().phase, Phase::kPaused);
+  ASSERT_EQ(Running(h), 2);
+  h.override = nullptr;
+  EXPECT_EQ(EndAfter(Request::kAbort, h), Phase::kAborted);
+  EXPECT_EQ(h.Count("SetAsideVolume " + name), 1);
+  EXPECT_EQ(Running(h), 3);
+}
+
 TEST_F(FailedRollbackTest, StartsNothingIfAnyDataMayHaveMoved) {
   for (const Harness& h : {Failed(2, FailMoves(false)), Failed(2, FailMoves(true, "h2"))}) {
     EXPECT_EQ(Running(h), 0);
