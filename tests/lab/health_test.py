@@ -115,7 +115,8 @@ class LongTest(HealthCase):
         ending = self.finish(self.upgrade_to_faulty("bootstrap-check"), PAUSED)
         self.assertEqual(self.state(self.only_touched())["ExitCode"], 78)
         self.assert_agreement(ending, ("failed", "exited"), r"max file descriptors \[4096\]")
-        self.assertNotIn("kept exiting", ending)
+        self.assertIn("has exited with code 78", ending)
+        self.assertNotRegex(ending, "has restarted|has crashed|restart loop")
 
     def test_restart_loop(self):
         self.start()

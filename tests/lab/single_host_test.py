@@ -30,6 +30,7 @@ OFFICIAL = "opensearchproject/opensearch"
 UPGRADE = ("upgrade", ".", "--to", NEW, "--yes", "--accept-downtime")
 DOCUMENTS = 3
 PAUSED = 5
+FLEET_SOCKET = Path("/run/drover/control.sock")
 PROJECT = f"""services:
   opensearch:
     image: {images.reference("${VERSION}")}
@@ -81,14 +82,23 @@ class SingleHostCase(unittest.TestCase):
     def drover(self, *arguments, directory=None):
         done = terminal.execute(HOST, [str(BIN / "drover"), *arguments], directory or self.directory, self.variables)
         if "-o" not in arguments:
-            self.assert_commands_parse(done.stdout + done.stderr)
+            self.assert_commands_parse(done.stdout + done.stderr, expected=done.returncode == PAUSED)
         return done
 
-    def assert_commands_parse(self, output):
-        """Those that end a line. An unknown context stops a command after its parsing."""
-        for words in re.findall(rf"DROVER_LOCAL_DIR=\S+ {BIN}/drover ((?:(?! [#(]|[;,)]|\. ).)*)(?:   #.*)?$", output, re.MULTILINE):
+    def assert_commands_parse(self, output, expected=False):
+        """Those that end a line must parse, and select single-host mode. An unknown context stops a command after its parsing."""
+        prefix = rf"DROVER_LOCAL_DIR=\S+ {BIN}/drover "
+        if expected:
+            self.assertRegex(output, prefix)
+        self.assertNotRegex(output, r"(?m)^  To [a-z ]+: +(sudo )?\S*drover ", "a next step lacks the state directory")
+        for words in re.findall(rf"{prefix}((?:(?! [#(]|[;,)]|\. ).)*)(?:   #.*)?$", output, re.MULTILINE):
             parsed = run([BIN / "drover", "--context=unknown", *shlex.split(words)], check=False)
-            self.assertRegex(parsed.stderr, "cannot be combined with --address|no context `unknown`", words)
+            if "selects single-host mode" in parsed.stderr:
+                continue
+            # Without a path or --local, the mode is implied only if there is no controller, and never for a fleet's commands.
+            self.assertIn("no context `unknown`", parsed.stderr, words)
+            self.assertFalse(FLEET_SOCKET.exists(), words)
+            self.assertNotRegex(words, r"^(token|operator|web|controller)\b|^(upgrade|restart) .*--(all|selector)\b")
 
     def start_drover(self, *arguments, **streams):
         command = entered(network.namespace_path(HOST), [BIN / "drover", *arguments])
@@ -200,7 +210,7 @@ class ScreensTest(SingleHostCase):
         self.assertEqual(status, 0)
         screen = re.sub(r"^    .* waits for .*\n(    .*\n)*", "", screen, flags=re.MULTILINE)  # on a slow machine
         self.assertLessEqual(len(screen.splitlines()), 25)
-        self.assert_commands_parse(screen)
+        self.assert_commands_parse(screen, expected=True)
         screen = screen.replace(f"DROVER_LOCAL_DIR={self.state} {BIN}/drover", "sudo drover")
         return f"$ sudo drover {' '.join(arguments)}\n" + screen.replace(images.reference(""), f"{OFFICIAL}:")
 

@@ -132,10 +132,16 @@ TEST_F(OrderTest, EventsComeInOrderAndAreAcknowledged) {
   EXPECT_EQ(known, 50u);
 }
 
-TEST_F(OrderTest, AcknowledgingWithoutAConnectionIsNoError) {
-  EnrollHost("h1");
+TEST_F(OrderTest, AnAcknowledgementWithoutAConnectionIsDropped) {
+  const rpc::Identity identity = EnrollHost("h1");
   gateway_->Acknowledge("h1", OperationId("op"), 1);
   gateway_->Acknowledge("nobody", OperationId("op"), 1);
+  EXPECT_FALSE(gateway_->Host("nobody").has_value());
+  const auto agent = Reconnect(identity);
+  gateway_->Acknowledge("h1", OperationId("later"), 1);
+  const pb::ControllerMessage message = agent->Read();
+  ASSERT_EQ(message.ack_events().acks_size(), 1);
+  EXPECT_EQ(message.ack_events().acks(0).operation_id(), "later");
 }
 
 TEST_F(OrderTest, AgentThatDoesNotReadIsEndedInsteadOfBufferedFor) {
