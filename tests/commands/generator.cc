@@ -42,6 +42,7 @@ class Generator {
     }
     if (sequence_.seed % 2 == 1)
       sequence_.goal = OneOf({"upgrade", "upgrade", "patch", "rollback", "rollback"});
+    AddRareSteps();
     return std::move(sequence_);
   }
 
@@ -74,6 +75,16 @@ class Generator {
     return sequence_.nodes == 1 ? " --accept-downtime --yes" : " --yes";
   }
   void Add(const std::string& line) { sequence_.steps.push_back({line}); }
+
+  // Chance alone leads to too few backups and repairs that succeed, and leaves too little to advise
+  // on.
+  void AddRareSteps() {
+    std::vector<Step>& steps = sequence_.steps;
+    if (sequence_.seed % 20 == 3) steps.insert(steps.begin(), Step{"backup"});
+    if (sequence_.seed % 20 == 5)
+      steps.insert(steps.begin(), {Step{"stop " + Node()}, Step{"drover repair shop --yes"}});
+    if (sequence_.seed % 10 == 4) Add("stop " + Node());
+  }
 
   void StopForAWhile() {
     const std::string node = Node();
