@@ -54,11 +54,16 @@ endfunction()
 drover_unit_apart(drover_simulated_world scenario_text sim_file)
 drover_unit_apart(drover_simulated_world sim_former)
 drover_unit_apart(drover_simulated_world sim_host)
-drover_unit_apart(drover_simulation campaigns/controller campaigns/scenario simulation)
+# In a unit, GCC refuses its member of a type from the anonymous namespace.
+set_source_files_properties(simulation/campaigns/controller.cc TARGET_DIRECTORY drover_simulation
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+drover_unit_apart(drover_simulation campaigns/run)
+drover_unit_apart(drover_simulation campaigns/scenario simulation)
 drover_unit_apart(drover_simulation hosts/run)
 drover_unit_apart(drover_simulation_test simulation_test)
 drover_unit_apart(drover_bench_fleet fleet/identities fleet/questions)
 drover_unit_apart(docker_test engine_client_test)
+drover_unit_apart(volumes_test translog_test tree_copy_test)
 drover_unit_apart(compose_test image_refusals_test public_projects_test)
 drover_unit_apart(agent_journal_test power_cut_test)
 drover_unit_apart(drover_rollout_test approval_test checks/p36_node_roles_test grouping_test opening_test own_repository_test
