@@ -151,8 +151,9 @@ std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& r
           AdviseOnPaths(run.path_faults, {node.name, node.member.host, node.service.image}))
     return Advice{Sentences(paths->problem, paths->remedy) + (paths->command.empty() ? "." : ":"),
                   paths->command};
+  // Without a version, DataObstacle says it.
   if (ContainsAny(cause, {"CorruptIndexException", "CorruptStateException"}))
-    return DamagedMetadata(node);
+    return node.facts().version.empty() ? std::nullopt : std::optional(DamagedMetadata(node));
   if (const auto taken = PortObstacle(node)) return taken;
   // The log also has earlier runs, and waits for other nodes that have ended long ago.
   if (ContainsAny(cause, {"[single-node] when local node", "does not have quorum",
