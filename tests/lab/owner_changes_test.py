@@ -158,10 +158,11 @@ class LongFilesTest(OwnerCase):
         shutil.rmtree(certs)
         output = self.says((*RESTART, *self.login), REFUSED, f"{certs}/ca.pem", "missing on the host")
         self.assertFalse(certs.exists())
-        for command in re.findall(r"mkdir -p .*? > \S+\.pem", " ".join(output.split())):
+        for command in re.findall(r"docker exec .*? /dev/stdin \S+\.pem", " ".join(output.split())):
             self.expect(terminal.paste(HOST, command, self.directory), 0)
         for name in files:
             self.assertEqual((certs / name).read_bytes(), (copy / name).read_bytes())
+            self.assertEqual((certs / name).stat().st_mode, (copy / name).stat().st_mode)
 
         shutil.rmtree(certs)
         self.shell(*self.compose, "up", "-d", "--force-recreate")

@@ -175,10 +175,15 @@ void AddLostMounts(const std::string& proc, const ContainerDetail& running,
   for (const ContainerMount& mount : running.mounts) {
     const ContainerMount* again = MountAt(next, mount.destination);
     if (running.pid == 0 || again == nullptr || again->source != mount.source) continue;
-    const bool is_held =
-        IsFile(proc + "/" + std::to_string(running.pid) + "/root" + mount.destination);
+    const std::string held = proc + "/" + std::to_string(running.pid) + "/root" + mount.destination;
+    struct stat info {};
+    const bool is_held = stat(held.c_str(), &info) == 0 && S_ISREG(info.st_mode);
     std::optional<v1::PathFault> fault = FindLostSource(mount, is_held);
-    if (fault) fault->set_is_in_container(is_held);
+    if (fault && is_held) {
+      fault->set_is_in_container(true);
+      fault->set_owner(info.st_uid);
+      fault->set_mode(info.st_mode & ACCESSPERMS);
+    }
     AddOnce(fault, faults);
   }
 }

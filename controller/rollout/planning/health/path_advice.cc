@@ -6,10 +6,14 @@
 namespace drover::rollout {
 namespace {
 
-std::string OwnerAndMode(const PathFault& fault) {
+std::string OctalMode(const PathFault& fault) {
   std::string mode;
   for (const unsigned shift : {6U, 3U, 0U}) mode += std::to_string((fault.mode >> shift) & 7U);
-  return " (owner " + std::to_string(fault.owner) + ", mode " + mode + ")";
+  return mode;
+}
+
+std::string OwnerAndMode(const PathFault& fault) {
+  return " (owner " + std::to_string(fault.owner) + ", mode " + OctalMode(fault) + ")";
 }
 
 // In a container, because the host may know that user by another ID.
@@ -27,13 +31,13 @@ PathAdvice AdviseOnDenial(const PathFault& fault, const PathOwner& node) {
   return advice;
 }
 
-// `docker cp` would mount the lost source again.
+// `docker cp` would mount the lost source again. The file may be a key, so it keeps its mode.
 std::string SaveCommand(const PathFault& fault, const std::string& container) {
-  const std::string directory = fault.host_path.substr(0, fault.host_path.rfind('/'));
   const std::string file = ShellWord(fault.host_path);
-  return (fault.kind == PathFault::Kind::kMissing ? "mkdir -p " + ShellWord(directory)
-                                                  : "rmdir " + file) +
-         " && docker exec " + ShellWord(container) + " cat " + ShellWord(fault.path) + " > " + file;
+  return (fault.kind == PathFault::Kind::kMissing ? "" : "rmdir " + file + " && ") +
+         "docker exec " + ShellWord(container) + " cat " + ShellWord(fault.path) +
+         " | install -D -o " + std::to_string(fault.owner) + " -m " + OctalMode(fault) +
+         " /dev/stdin " + file;
 }
 
 PathAdvice AdviseOnLostSources(const std::vector<PathFault>& faults, const PathOwner& node) {
@@ -56,7 +60,7 @@ PathAdvice AdviseOnLostSources(const std::vector<PathFault>& faults, const PathO
         "rmdir " + ShellArguments(paths)};
   }
   if (saves.empty()) return advice;
-  advice.remedy = "before the container stops, save its copy on " + node.host;
+  advice.remedy = "before the container stops, save its copy, as root on " + node.host;
   advice.command = Joined(saves, " && ");
   return advice;
 }
