@@ -24,7 +24,14 @@ StatusOr<AccessError> LoginRefusal(Session& session, const std::string& cluster)
   request.set_name(cluster);
   DROVER_ASSIGN_OR_RETURN(const v1::GetClusterResponse response,
                           Ask(session.connection().clusters(), &ClusterStub::GetCluster, request));
-  const AccessError error(response.cluster().problem(), response.cluster().access_fault());
+  AccessError error(response.cluster().problem(), response.cluster().access_fault());
+  // GetCluster waits only briefly, and a busy node is slow to check a password.
+  if (!error.text.empty() && error.fault == v1::ACCESS_FAULT_UNSPECIFIED) {
+    v1::TryClusterAccessRequest again;
+    again.set_file(response.cluster().file());
+    const auto answer = Ask(session.connection().clusters(), &ClusterStub::TryClusterAccess, again);
+    if (answer.ok()) error = AccessError(answer->access_error(), answer->access_fault());
+  }
   return error.IsOfLogin() ? error : AccessError();
 }
 

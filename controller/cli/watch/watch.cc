@@ -33,10 +33,12 @@ class RolloutWatch {
 
   Exit Run() {
     const FollowEnd end = output_.Follow(stream_, [this](v1::WatchRolloutResponse& message) {
+      // The error may be older than this command.
+      const bool may_have_error =
+          rollout_.id().empty() ||
+          std::ranges::count(message.events(), "cluster.error", &v1::Event::kind) > 0;
       const bool is_over = Take(message);
-      login_is_refused_ =
-          !is_over && std::ranges::count(message.events(), "cluster.error", &v1::Event::kind) > 0 &&
-          local::RefusesLogin(session_, rollout_);
+      login_is_refused_ = !is_over && may_have_error && local::RefusesLogin(session_, rollout_);
       has_stopped_ = is_over && !HasReachedTarget(rollout_);
       if (has_stopped_) cluster_ = FetchClusterNow(session_, rollout_.cluster());
       return is_over || login_is_refused_;
