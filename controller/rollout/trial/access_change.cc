@@ -20,6 +20,18 @@ std::string HowToFollowScheme(const ClusterSpec& spec, bool tls) {
          HowToRestartTogether(spec);
 }
 
+// Without an agent, a proxy may end TLS. The plans of earlier releases say nothing about it.
+bool ChangesScheme(const Plan& plan, const NodeAccess& before, const NodeAccess& next) {
+  return UsesAgents(plan.spec) && next.security != Security::kUnknown &&
+         (before.tls || before.security != Security::kUnknown) && before.tls != next.tls;
+}
+
+std::string DescribeAccessChange(Security change, bool tls) {
+  if (change == Security::kOn) return "has security, and the running one has none";
+  if (change == Security::kOff) return "has no security, unlike the running one";
+  return tls ? "answers by HTTPS instead of HTTP" : "answers by HTTP instead of HTTPS";
+}
+
 }  // namespace
 
 Security SecurityChange(const Plan& plan, const PlannedMember& node, const NodeAccess& next) {
@@ -33,20 +45,20 @@ Security SecurityChange(const Plan& plan, const PlannedMember& node, const NodeA
 std::optional<StartCheck> JudgeAccessChange(const Plan& plan, const PlannedMember& node,
                                             const NodeAccess& next) {
   const Security change = SecurityChange(plan, node, next);
-  if (change == Security::kUnknown) return std::nullopt;
-  const bool adds = change == Security::kOn;
+  const bool changes_security = change != Security::kUnknown;
+  if (!changes_security && !ChangesScheme(plan, node.baseline.access, next)) return std::nullopt;
+  const bool adds = changes_security ? change == Security::kOn : next.tls;
   StartCheck check{.verdict = Verdict::kBlock,
-                   .evidence = adds ? "its new container has security, and the running one has none"
-                                    : "its new container has no security, unlike the running one",
+                   .evidence = "its new container " + DescribeAccessChange(change, next.tls),
                    .has_started = true};
   const ClusterSpec& spec = plan.spec;
   // Nothing could return the node after a failure, and a new image may have lost the settings.
   if (plan.ChangesVersion() || (plan.ChangesImages() && !adds)) {
     check.remedy =
-        "if the new image is the cause, correct the security settings in the Compose file. If you "
+        "if the new image is the cause, correct the security settings of the node. If you "
         "have changed them, apply that first: drover restart " +
         spec.name;
-  } else if (plan.observed_nodes > 1) {
+  } else if (changes_security && plan.observed_nodes > 1) {
     check.evidence += ", so it could not join the other nodes";
     check.remedy =
         "change the files of every node" +
@@ -56,7 +68,7 @@ std::optional<StartCheck> JudgeAccessChange(const Plan& plan, const PlannedMembe
   } else if (next.tls != node.baseline.access.tls && !MayUseOtherScheme(spec)) {
     check.evidence += ", so the endpoints in the cluster file would not reach it";
     check.remedy = HowToFollowScheme(spec, next.tls);
-  } else if (adds && !spec.HasCredentials()) {
+  } else if (change == Security::kOn && !spec.HasCredentials()) {
     check.evidence += ", so Drover needs a login";
     check.remedy = HowToAddLogin(spec);
     check.needs_login = true;

@@ -67,6 +67,18 @@ TEST_F(AccessChangeTest, ItIsNeitherRolledNorPartOfAnUpgrade) {
   EXPECT_THAT(Remedy(kSecured, kOpen), HasSubstr("if the new image is the cause"));
 }
 
+TEST_F(AccessChangeTest, AChangeOfTheSchemeAloneIsRolledButNoPartOfAnUpgrade) {
+  constexpr NodeAccess kLoginOnly{Security::kOn, false};
+  plan_.spec.auth.username = "admin";
+  plan_.spec.endpoints = {"agent+https://h1/search/os:9200"};
+  plan_.spec.tls.trust_agent = true;
+  plan_.observed_nodes = 3;
+  EXPECT_EQ(Remedy(kSecured, kLoginOnly), "");
+  plan_.request.kind = Kind::kUpgrade;
+  EXPECT_THAT(Remedy(kSecured, kLoginOnly), HasSubstr("apply that first: drover restart shop"));
+  EXPECT_EQ(Remedy(kSecured, kSecured), "");
+}
+
 TEST_F(AccessChangeTest, ASecuredNodeDoesNotReturnToItsUnsecuredContainer) {
   World world = testing::HealthyWorld();
   world.inspection.security = Security::kOff;
