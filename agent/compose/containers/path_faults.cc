@@ -98,7 +98,9 @@ class PathExaminer {
     if (kind == v1::PATH_FAULT_KIND_UNSPECIFIED) return std::nullopt;
     if (kind == v1::PATH_FAULT_KIND_MISSING) return MakePathFault(kind, *mount, source, path);
     const std::string own = OwnDirectoryOf(at, *mount);
-    v1::PathFault fault = MakePathFault(kind, *mount, source, own.empty() ? at : own);
+    v1::PathFault fault = MakePathFault(kind, *mount, source, at);
+    // The owner and the mode are those of `at`, and the cure covers the whole directory.
+    if (!own.empty()) fault.set_path(ValidUtf8(own));
     fault.set_is_own_directory(!own.empty());
     fault.set_owner(info.st_uid);
     fault.set_mode(info.st_mode & ACCESSPERMS);

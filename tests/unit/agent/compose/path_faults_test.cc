@@ -69,11 +69,14 @@ TEST_F(PathFaultsTest, ADeniedFileOrDirectoryIsFoundThroughItsMount) {
 
 TEST_F(PathFaultsTest, AnUnwritablePartOfTheDataStandsForAllOfIt) {
   const std::string lock = "NoSuchFileException: /data/nodes/0/node.lock";
-  EXPECT_THAT(Explain(lock), ElementsAre("UNWRITABLE data"));
+  EXPECT_THAT(Explain(lock), ElementsAre("UNWRITABLE data/nodes/0"));
+  PathFaults faults;
+  AddPathFaults(&engine_, container_, lock, &faults);
+  EXPECT_EQ(faults.at(0).path(), "/data");
   Chmod("data/nodes/0", 0777);
   EXPECT_THAT(Explain(lock), IsEmpty());
   container_.mounts.back().writable = false;
-  EXPECT_THAT(Explain(lock), ElementsAre("READ_ONLY_MOUNT data"));
+  EXPECT_THAT(Explain(lock), ElementsAre("READ_ONLY_MOUNT data/nodes/0"));
 }
 
 TEST_F(PathFaultsTest, MissingFilesAreToldFromTheDirectoriesThatDockerMakes) {
