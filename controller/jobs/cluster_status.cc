@@ -160,8 +160,12 @@ void AddExpiringCertificate(const std::vector<rollout::EndpointView>& endpoints,
   for (const rollout::EndpointView& endpoint : endpoints) {
     if (endpoint.certificate_ends.value_or(first) >= first) continue;
     first = *endpoint.certificate_ends;
-    look->mutable_expiring_certificate()->set_node(endpoint.node_name.empty() ? endpoint.url
-                                                                              : endpoint.node_name);
+    std::string node = endpoint.node_name.empty() ? endpoint.url : endpoint.node_name;
+    for (const pb::ClusterMember& one : look->members()) {
+      if (one.member().name() == node && !one.member().display_name().empty())
+        node = one.member().display_name();
+    }
+    look->mutable_expiring_certificate()->set_node(node);
     ToProto(first, look->mutable_expiring_certificate()->mutable_expires_at());
   }
 }
