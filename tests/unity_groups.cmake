@@ -74,6 +74,7 @@ drover_unit_apart(drover_rollout_test checks/p11_engines_test checks/p21_shard_l
 drover_unit_apart(drover_rollout_test batch_test checks/p13_security_hops_test checks/p31_same_again_test
   checks/p7_index_allocation_test)
 drover_unit_apart(drover_rollout_test checks/p30_admin_certificate_test sharing_test)
+drover_unit_apart(drover_rollout_test step_test)
 drover_unit_apart(drover_rollout_test adopt_test checks/p9_index_version_test)
 drover_unit_apart(drover_rollout_test checks/p38_s3_encryption_test silence_test)
 drover_unit_apart(drover_campaign_test expected_test)

@@ -17,6 +17,7 @@ namespace drover::rollout {
 namespace {
 
 using testing::AddSharer;
+using ::testing::AllOf;
 using ::testing::Contains;
 using ::testing::Each;
 using ::testing::ElementsAre;
