@@ -51,7 +51,7 @@ function(drover_group_tests directory)
   endforeach()
 endfunction()
 
-drover_unit_apart(drover_simulated_world scenario_text sim_file)
+drover_unit_apart(drover_simulated_world scenario_text sim_file sim_network standbys/setup)
 drover_unit_apart(drover_simulated_world sim_former)
 drover_unit_apart(drover_simulated_world sim_host)
 # In a unit, GCC refuses its member of a type from the anonymous namespace.

@@ -2,7 +2,7 @@
 add_library(drover_simulated_world STATIC
   promises.cc scenario.cc scenario_text.cc sim_agent.cc sim_backups.cc sim_boot.cc sim_clients.cc sim_cluster.cc sim_cluster_view.cc
   sim_companion.cc sim_file.cc sim_former.cc sim_hooks.cc sim_host.cc sim_images.cc sim_rest.cc sim_safeguards.cc sim_snapshots.cc
-  sim_volumes.cc world_faults.cc)
+  sim_network.cc sim_volumes.cc standbys/setup.cc world_faults.cc)
 target_link_libraries(drover_simulated_world
   PUBLIC drover_convert drover_driver drover_opensearch drover_store drover_rollout drover_base PRIVATE drover_options)
 
@@ -11,8 +11,8 @@ add_library(drover_simulation STATIC
   campaigns/controller.cc campaigns/controller_terms.cc campaigns/coordinator.cc campaigns/gates.cc campaigns/judge.cc campaigns/operator.cc
   campaigns/run.cc campaigns/scenario.cc campaigns/site.cc
   hosts/controller.cc hosts/machine.cc hosts/run.cc hosts/scenario.cc offers.cc
-  standbys/database.cc standbys/group.cc standbys/machine.cc standbys/machine_lease.cc standbys/setup.cc run_standbys.cc
-  run_checks.cc run_clients.cc run_faults.cc run_owner.cc run_repair.cc run_undo.cc sim_controller.cc sim_network.cc sim_reach.cc
+  standbys/database.cc standbys/group.cc standbys/machine.cc standbys/machine_lease.cc run_standbys.cc
+  run_checks.cc run_clients.cc run_faults.cc run_owner.cc run_repair.cc run_undo.cc sim_controller.cc sim_reach.cc
   sim_world.cc simulation.cc)
 target_link_libraries(drover_simulation PUBLIC drover_simulated_world PRIVATE drover_options)
 
