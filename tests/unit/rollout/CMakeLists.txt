@@ -14,7 +14,8 @@ drover_test(drover_rollout_test unit
     sharing_test.cc silence_test.cc stale_test.cc state_samples.cc state_samples_kinds.cc state_samples_undo.cc
     state_table.cc state_table_test.cc step_test.cc telling_test.cc undo_basis_test.cc version_test.cc voting_test.cc waits_test.cc
     evidence_test.cc interrupting_test.cc membership_test.cc node_state_test.cc
-    red_indexes_test.cc repair_test.cc safeguards_test.cc snapshotting_test.cc wanted_image_test.cc snapshot_inventory_test.cc
+    red_indexes_test.cc repair_advice_test.cc repair_test.cc
+    safeguards_test.cc snapshotting_test.cc wanted_image_test.cc snapshot_inventory_test.cc
     node_return_test.cc repeated_checks_test.cc goals_test.cc serving_test.cc
   DEPENDS drover_world_builder drover_index_calls drover_rollout drover_base)
 

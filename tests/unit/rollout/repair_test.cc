@@ -6,7 +6,7 @@
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/repair/serving_advice.h"
 #include "controller/rollout/rollback/undo_plan.h"
-#include "tests/unit/rollout/harness.h"
+#include "tests/unit/rollout/repair_fixture.h"
 
 namespace drover::rollout::testing {
 namespace {
@@ -14,82 +14,6 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
-
-constexpr Version kWritten{2, 17, 1};
-
-// All data was written by kOld.
-class RepairTest : public ::testing::Test {
- protected:
-  RepairTest() {
-    for (const std::string number : {"1", "2", "3"}) {
-      auto& facts = facts_["h" + number] = std::make_shared<NodeFacts>();
-      facts->has_data = true;
-      facts->data_path = facts->directory = "/data";
-      facts->version = kOld;
-      facts->node_id = Node(world_, "os-" + number).id;
-      Service("h" + number).node = facts;
-    }
-    healthy_ = world_;
-  }
-
-  ServiceView& Service(const std::string& host) { return Project(world_, host).services.front(); }
-
-  void Break(const std::vector<std::string>& hosts, const std::string& tag) {
-    for (const std::string& host : hosts) {
-      Service(host).image = WithTag(kImage, tag);
-      Service(host).container->state = "exited";
-      std::erase_if(world_.cluster.nodes,
-                    [&](const auto& node) { return node.id == facts_[host]->node_id; });
-    }
-    if (hosts.size() > 1) world_.cluster_error = "down";
-  }
-
-  // A data move has recreated them with their images, and their files name `tag`.
-  void Move(const std::vector<std::string>& hosts, const std::string& tag) {
-    Break(hosts, tag);
-    for (const std::string& host : hosts) {
-      Service(host).container->state = "created";
-      Service(host).image_id = Service(host).container->image_id = "sha256:old";
-      facts_[host]->moved = true;
-    }
-  }
-
-  std::vector<DiagnosedNode> Nodes() { return Diagnose(HealthySpec(), world_).value(); }
-
-  std::vector<RepairTarget> Targets(std::optional<Version> upgrade = std::nullopt) {
-    return RepairTargets(Nodes(), HealthySpec(), world_, upgrade);
-  }
-
-  Harness Begin(const RepairTarget& target = {kWritten}) {
-    Plan plan;
-    plan.id = PlanId("0000beef");
-    plan.spec = HealthySpec();
-    plan.request.repair = true;
-    plan.request.restored = restored_;
-    ProjectView project;
-    project.images.emplace_back().reference = WithTag(kImage, target.version.ToString());
-    for (const DiagnosedNode& node : Nodes()) {
-      if (!node.down) continue;
-      plan.members.push_back(
-          PlanStartAfterMove(node, target).value_or(PlanRepairOf(node, target, project)));
-    }
-    CompleteRepairPlan(Nodes(), target, world_, &plan);
-    Harness h(plan, healthy_);
-    for (const PlannedMember& planned : plan.members) {
-      Harness::Member& member = h.members[planned.name];
-      member.running = false;
-      member.container->state = "exited";
-      member.container->id = Service(planned.host).container->id;
-      member.file_image = Service(planned.host).image;
-    }
-    h.Ask(Request::kStart);
-    return h;
-  }
-
-  std::optional<BackupContents> restored_;
-  World world_ = HealthyWorld(), healthy_;
-  std::map<std::string, std::shared_ptr<NodeFacts>> facts_;
-};
 
 TEST_F(RepairTest, TriesTheVersionOfTheDataFirstAndNeverAnOlderOne) {
   Break({"h1", "h2", "h3"}, kOld);
@@ -316,28 +240,6 @@ TEST_F(RepairTest, SucceedsIfTheNodeComesBackAsPlanned) {
   EXPECT_EQ(h.Count("StopService os-3"), 0);
 }
 
-TEST_F(RepairTest, APathIsNamedAsTheHostHasIt) {
-  const auto advice = [this](std::vector<PathFault> faults) {
-    Service("h1").path_faults = std::move(faults);
-    return AdviceForExit(Nodes().front(), LastRun(Nodes().front())).value_or(Advice());
-  };
-  PathFault fault{PathFault::Kind::kUnreadable,
-                  "/config/opensearch.yml",
-                  "/srv/my indexer.yml",
-                  "/srv/my indexer.yml:/config/opensearch.yml",
-                  0,
-                  0600,
-                  "1000"};
-  EXPECT_THAT(advice({fault}).text,
-              HasSubstr("may not read /srv/my indexer.yml (owner 0, mode 600)"));
-  EXPECT_THAT(advice({fault}).command, ::testing::EndsWith(" 1000 /config/opensearch.yml"));
-  EXPECT_THAT(advice({fault}).command, ::testing::Not(HasSubstr(" -R ")));
-  fault.kind = PathFault::Kind::kEmptyDirectory;
-  EXPECT_EQ(advice({fault, {fault.kind, "/config/ca.pem", "/srv/ca.pem"}}).command,
-            "rmdir '/srv/my indexer.yml' /srv/ca.pem");
-  EXPECT_EQ(advice({}), Advice());
-}
-
 TEST_F(RepairTest, ReplacesTheContainerUnlessThatMayLoseSomething) {
   Break({"h1"}, kOld);
   ServiceView& service = Service("h1");
@@ -374,46 +276,6 @@ TEST_F(RepairTest, StartsTheRestoredDirectoryAndNamesTheOther) {
   };
   h.Run();
   EXPECT_TRUE(was_told);
-}
-
-TEST_F(RepairTest, DoesNotCallDataDamagedThatAnOlderImageCouldNotRead) {
-  Break({"h1"}, kOld);
-  facts_["h1"]->exit_code = 1;
-  facts_["h1"]->log = {"CorruptIndexException: checksum status indeterminate"};
-  EXPECT_TRUE(AdviceForLastRun(Nodes().front()).value_or(Advice()).data_is_unusable);
-  Service("h1").container->image = WithTag(kImage, "2.11.0");
-  EXPECT_THAT(Nodes().front().Summary(), HasSubstr("on its earlier image"));
-  EXPECT_THAT(AdviceForLastRun(Nodes().front()).value_or(Advice()).text,
-              HasSubstr("2.11.0 cannot open data that 2.17.1 has written"));
-}
-
-TEST_F(RepairTest, NamesTheUnknownSettingAndNotTheSuggestedOne) {
-  facts_["h1"]->locations = {
-      {"cluster.name", "a.yml:1"}, {"cluster.nmae", "a.yml:2"}, {"cluster", "a.yml:3"}};
-  const TrialRun run{
-      .log = {"SettingsException: unknown setting [cluster.nmae] did you mean [cluster.name]?"}};
-  EXPECT_EQ(AdviceForExit(Nodes().front(), run), Advice{"cluster.nmae is set in a.yml:2."});
-}
-
-TEST_F(RepairTest, APasswordOrAMemoryLockIsNamedWithItsPlace) {
-  Break({"h1"}, kOld);
-  NodeFacts& facts = *facts_["h1"];
-  facts.locations = {{"OPENSEARCH_INITIAL_ADMIN_PASSWORD", "c.yml:8"},
-                     {"bootstrap.memory_lock", "c.yml:9"}};
-  facts.env_file = "/srv/.env";
-  const auto advice = [&](const std::string& line) {
-    // The next start of the restart loop has begun.
-    facts.log = {line, "Detected OpenSearch Security Version: 2.19.4.0"};
-    return AdviceForExit(Nodes()[0], LastRun(Nodes()[0])).value_or(Advice()).text;
-  };
-  EXPECT_THAT(advice("Password *** failed validation: \"Password is too short\""),
-              HasSubstr("is too weak. Put a strong value in c.yml:8"));
-  facts.password_variable = "PASSWORD";
-  EXPECT_THAT(advice("No custom admin password found. Please provide a password"),
-              HasSubstr("is empty. Put a strong value for PASSWORD in /srv/.env"));
-  EXPECT_THAT(
-      advice("[1]: memory locking requested for opensearch process but memory is not locked"),
-      HasSubstr("bootstrap.memory_lock is set in c.yml:9, but the memlock limit"));
 }
 
 TEST_F(RepairTest, AMoveIsRefusedIfItLosesOtherFiles) {
