@@ -28,8 +28,7 @@ Advice DamagedMetadata(const DiagnosedNode& node) {
       "The metadata of " + node.name + " in " + node.facts().directory +
           "/nodes/0/_state is missing or damaged, so no version can open its data. Drover has no "
           "command that repairs it. Keep that directory under another name, restore a backup into "
-          "an "
-          "empty one at the same path, and run the repair again.",
+          "an empty one at the same path, and run the repair again.",
       "", true};
 }
 

@@ -140,7 +140,14 @@ TEST_F(TlsTest, SaysThatAServerDoesNotSpeakTls) {
 TEST_F(TlsTest, SaysThatAServerSpeaksTlsAlone) {
   Listen(MakeLeaf(authority_));
   spec_.endpoints = {"http" + server_->url().substr(5)};
+  spec_.tls.ca.clear();
   ExpectRefused("if it uses TLS, write https:// under endpoints");
+}
+
+TEST_F(TlsTest, FollowsAServerToTlsIfTheCaVerifiesIt) {
+  Listen(MakeLeaf(authority_));
+  spec_.endpoints = {"http" + server_->url().substr(5)};
+  EXPECT_TRUE(Ask().ok());
 }
 
 TEST_F(TlsTest, ShowsTheClientsCertificate) {

@@ -270,7 +270,7 @@ TEST_F(RepositoryLookTest, WhatIsMissingIsSaidAndTheRestartIsDone) {
   repository.verify_error = "store location [/snap] is not accessible on the node [os-2]";
   Restarted(repository);
   EXPECT_THAT(outcome_, Contains(AllOf(HasSubstr("repository backups: not usable yet"),
-                                       HasSubstr("[os-2]"), HasSubstr("uid 1000"))));
+                                       HasSubstr("[os-2]"), HasSubstr("drover snapshot verify"))));
 }
 
 TEST(BackupTest, ASnapshotWithoutAnIndexIsNoBackup) {
