@@ -75,6 +75,7 @@ class Router {
     if (s_.upgrade == nullptr && WasUpgradedByHand()) return PlanRollback();
     if (!down.empty()) return StartFirst(down, /*may_replace=*/false);
     if (open_ != nullptr && open_->plan->undo) return Abort();
+    if (const auto gone = HostsGone()) return *gone;
     const bool was_upgraded = s_.history->LastUpgrade() != nullptr;
     return {.step = RouteStep::kNone,
             .text = s_.cluster + " runs " + s_.Oldest().value_or(Version()).ToString() +
