@@ -1,3 +1,3 @@
 # The shipped service's command, night after night. See docs/internals/simulation.md.
-drover_test(drover_nights_test simulation TIMEOUT 300 SOURCES cases_test.cc oracle.cc site.cc year_test.cc
+drover_test(drover_nights_test simulation TIMEOUT 1800 SOURCES cases_test.cc oracle.cc site.cc year_test.cc
   DEPENDS drover_installation drover_memory_store)

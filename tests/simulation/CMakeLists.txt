@@ -22,7 +22,8 @@ add_executable(drover_simulate simulate_main.cc)
 target_link_libraries(drover_simulate PRIVATE drover_options drover_simulation
                       drover_shared_runtime CLI11::CLI11 ${DROVER_TCMALLOC})
 
-drover_test(drover_simulation_test simulation TIMEOUT 300
+# A case takes about 30 s. scripts/test runs them at the lowest priority, so one gets no core while the browser uses both.
+drover_test(drover_simulation_test simulation TIMEOUT 1800
   SOURCES campaigns_test.cc crash_points_test.cc external_files_test.cc found_test.cc hooks_test.cc
     hosts_test.cc late_stop_test.cc owner_test.cc promises_test.cc regressions_takeover_test.cc regressions_test.cc
     simulation_test.cc standbys_test.cc
