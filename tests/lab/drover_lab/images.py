@@ -23,6 +23,8 @@ BELOW_A_SHELL = ["/bin/bash", "-c", "/usr/share/opensearch/entry.sh; exit $?"]
 MARKS = settings.CACHE / "images"
 RECIPE_FILES = ("Dockerfile", "entry.sh", "make-class-archive.sh", "opensearch.yml", "log4j2.properties",
                 "plugin-security.policy", "LiveThreadPlugin.java")
+# OpenJDK 21 crashes when the Java agent of these releases meets a class archive.
+WITHOUT_CLASS_ARCHIVE = ("3.3.", "3.4.")
 
 
 def reference(version: str, repository: str = "opensearch") -> str:
@@ -37,13 +39,17 @@ def recipe_hash() -> str:
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 
+def _mark_of(version: str) -> str:
+    return recipe_hash() + (" without the class archive" if version.startswith(WITHOUT_CLASS_ARCHIVE) else "")
+
+
 def is_made(version: str) -> bool:
     """Whether the registry's storage holds this version's image, made by the present recipe."""
     try:
         mark = json.loads((MARKS / f"{version}.json").read_text(encoding="utf-8"))
     except (OSError, ValueError):
         return False
-    return mark.get("recipe") == recipe_hash() and registry.has("opensearch", version)
+    return mark.get("recipe") == _mark_of(version) and registry.has("opensearch", version)
 
 
 def ensure(versions) -> None:
@@ -81,9 +87,12 @@ def _make(version: str, base: str, environment: dict) -> None:
         context = Path(work)
         (context / "home").mkdir()
         node_home.make(version, context / "home")
-        (context / "Dockerfile").write_text((RECIPE / "Dockerfile").read_text(encoding="utf-8"), encoding="utf-8")
+        dockerfile = (RECIPE / "Dockerfile").read_text(encoding="utf-8")
+        if version.startswith(WITHOUT_CLASS_ARCHIVE):
+            dockerfile = re.sub(r"RUN .*make-class-archive.sh\n", "", dockerfile)
+        (context / "Dockerfile").write_text(dockerfile, encoding="utf-8")
         say(f"building {reference(version)}")
         run([DOCKER, "build", "--network", "none", "--build-arg", f"BASE={base}", "--label",
              f"drover.recipe={recipe_hash()}", "-t", reference(version), context], env=environment)
     retry(f"pushing {version}", lambda: run([DOCKER, "push", "-q", reference(version)], env=environment))
-    write_file(MARKS / f"{version}.json", json.dumps({"recipe": recipe_hash(), "base": base}) + "\n")
+    write_file(MARKS / f"{version}.json", json.dumps({"recipe": _mark_of(version), "base": base}) + "\n")
