@@ -125,6 +125,7 @@ class Search {
   // Names without values: those of a node can be anything.
   void Add(const std::string& where, const std::string& name, const RemovedSetting& rule,
            std::string remedy, std::string subject = "") {
+    if (*rule.clients != '\0') remedy.insert(0, std::string(rule.clients) + "; then ");
     problems_.push_back({where + ": " + name + " (removed in " + rule.removed_in.ToString() + ")",
                          std::move(remedy), std::move(subject)});
   }

@@ -18,7 +18,9 @@ bool Matches(const std::string& pattern, const std::string& name) {
 const std::vector<RemovedSetting>& RemovedSettings() {
   static constexpr Version kThree{3, 0, 0};
   static const std::vector<RemovedSetting> rules = {
-      {"compatibility.override_main_response_version", "", kThree, "OpenSearch#18228"},
+      {"compatibility.override_main_response_version", "", kThree, "OpenSearch#18228", "", false,
+       "Beats and other Elasticsearch clients that need this setting stop sending without it, so "
+       "replace them first"},
       {"knn.plugin.enabled", "", kThree, "3.0"},
       {"index.knn.space_type", "", kThree, "3.0"},
       {"index.knn.algo_param.m", "", kThree, "3.0"},

@@ -21,6 +21,8 @@ struct RemovedSetting {
   const char* successor = "";
   // A plugin writes it into the cluster's settings by itself, and again where it was taken away.
   bool own_note = false;
+  // What to do about clients that rely on it.
+  const char* clients = "";
 };
 
 const std::vector<RemovedSetting>& RemovedSettings();

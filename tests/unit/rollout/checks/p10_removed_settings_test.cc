@@ -40,6 +40,7 @@ TEST(P10Test, EveryPlaceIsLookedAt) {
   World world = At("2.19.1");
   world.cluster.persistent_settings["compatibility.override_main_response_version"] = "true";
   ExpectFound(world, "persistent: compatibility.override_main_response_version");
+  EXPECT_TRUE(RunOne("P10", world, HealthySpec(), To("3.8.0")).remedy.starts_with("Beats"));
   world = At("2.19.1");
   world.cluster.transient_settings["knn.plugin.enabled"] = "true";
   ExpectFound(world, "transient: knn.plugin.enabled");
