@@ -56,8 +56,10 @@ drover_room(drover_compose
     operations/verb_up.cc
     operations/verb_volume.cc
     operations/volume_preview.cc
+    rehearsal/node_copy.cc
     rehearsal/rehearsals.cc
     trial/trial_access.cc
+    trial/trial_container.cc
     trial/trial_memory.cc
     trial/trial_mounts.cc
     trial/trial_watch.cc

@@ -2,6 +2,7 @@
 
 #include <exception>
 
+#include "agent/compose/containers/dry_run_up.h"
 #include "agent/compose/project/outcome.h"
 
 namespace drover::agent {
@@ -49,7 +50,26 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
                          const auto& project,
                          const auto& service) { return catalog_.FindContainer(project, service); },
            .pull = [this](const auto& image, const auto& progress,
-                          const auto& stop) { return images_.PullFor(image, progress, stop); }}) {}
+                          const auto& stop) { return images_.PullFor(image, progress, stop); },
+           .define = std::bind_front(&ComposeVerbs::DefineRehearsal, this),
+           .directory = parts.state_dir + "/rehearsal"}) {}
+
+StatusOr<ContainerPreview> ComposeVerbs::DefineRehearsal(const v1::StartRehearsal& start,
+                                                         const ContainerDetail& member,
+                                                         const std::string& image_id,
+                                                         const StopRequest& stop) {
+  v1::StartOperation order;
+  order.set_project(start.project());
+  order.mutable_verb()->mutable_trial_start()->set_service(start.service());
+  order.mutable_verb()->mutable_trial_start()->set_image(start.image());
+  DROVER_ASSIGN_OR_RETURN(const Prepared prepared, validator_.Prepare(order));
+  const Progress quiet = [](const auto&) {};
+  const Job job{order, quiet, stop, std::chrono::steady_clock::now() + kReadTimeout};
+  if (start.current()) return trials_.RunningDefinition(job, prepared, member);
+  DROVER_ASSIGN_OR_RETURN(ContainerPreview next, trials_.NextDefinition(job, prepared, image_id));
+  AddSharedVolumes(member, &next);
+  return next;
+}
 
 v1::OperationError ComposeVerbs::Check(const v1::StartOperation& order) {
   v1::OperationError error = validator_.Check(order);

@@ -53,6 +53,10 @@ class ComposeVerbs final : public HostVerbs {
   bool WaitForChange(Millis timeout) override;
 
  private:
+  StatusOr<ContainerPreview> DefineRehearsal(const v1::StartRehearsal& start,
+                                             const ContainerDetail& member,
+                                             const std::string& image_id, const StopRequest& stop);
+
   // Members point to those above them.
   ProjectCatalog catalog_;
   MountIdentity mounts_;

@@ -6,6 +6,7 @@
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
 #include <limits>
+#include <sstream>
 
 namespace drover::agent {
 namespace {
@@ -76,6 +77,42 @@ StatusOr<HttpAnswer> CallContainer(const ContainerCall& call, const CallLimits& 
     run();
     if (parser.get().body().size() > limit) error = http::error::body_limit;
     if (error) return FailureOf(call, error, limit);
+  }
+  return HttpAnswer{static_cast<int>(parser.get().result_int()), parser.get().body()};
+}
+
+StatusOr<std::unique_ptr<CommandStream>> ConnectWithin(Engine* engine, const std::string& id,
+                                                       uint16_t port, const CallLimits& limits) {
+  // It ends when either side closes, so that OpenSearch cancels a search that was given up.
+  constexpr char kScript[] = R"(
+    exec 3<>"/dev/tcp/127.0.0.1/$1" || exit 1
+    cat <&3 &
+    reader=$!
+    { cat >&3; kill "$reader"; } <&0 >/dev/null 2>&1 &
+    wait "$reader")";
+  return engine->OpenCommand(id, {"bash", "-c", kScript, "bash", std::to_string(port)}, limits);
+}
+
+StatusOr<HttpAnswer> CallOver(CommandStream& connection, const ContainerCall& call,
+                              const CallLimits& limits, size_t limit) {
+  http::request<http::string_body> message = MessageOf(call);
+  message.erase(http::field::connection);
+  DROVER_RETURN_IF_ERROR(connection.Write((std::ostringstream() << message).str(), limits));
+  http::response_parser<http::string_body> parser;
+  parser.body_limit(std::numeric_limits<uint64_t>::max());
+  parser.skip(call.method == "HEAD");
+  parser.eager(true);
+  for (std::string unparsed; !parser.is_done();) {
+    const StatusOr<std::string> piece = connection.Read(limits);
+    if (piece.status().code() == StatusCode::kDeadlineExceeded)
+      return FailureOf(call, beast::error::timeout, limit);
+    if (!piece.ok()) return piece.status();
+    if (piece->empty()) return FailureOf(call, http::error::end_of_stream, limit);
+    unparsed += *piece;
+    beast::error_code error;
+    unparsed.erase(0, parser.put(asio::buffer(unparsed), error));
+    if (parser.get().body().size() > limit) error = http::error::body_limit;
+    if (error && error != http::error::need_more) return FailureOf(call, error, limit);
   }
   return HttpAnswer{static_cast<int>(parser.get().result_int()), parser.get().body()};
 }

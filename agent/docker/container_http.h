@@ -1,8 +1,9 @@
-// HTTP/1.1 to a container of this host, by its address in a network of the Engine.
+// HTTP/1.1 to a container of this host, by its address in a network of the Engine or from within.
 #ifndef DROVER_AGENT_DOCKER_CONTAINER_HTTP_H_
 #define DROVER_AGENT_DOCKER_CONTAINER_HTTP_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "agent/docker/engine_http.h"
@@ -21,6 +22,14 @@ struct ContainerCall {
 // nobody answers, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED for a body above `limit` bytes.
 StatusOr<HttpAnswer> CallContainer(const ContainerCall& call, const CallLimits& limits,
                                    size_t limit);
+
+// A connection to 127.0.0.1:`port` in a container, which needs bash but no network.
+StatusOr<std::unique_ptr<CommandStream>> ConnectWithin(Engine* engine, const std::string& id,
+                                                       uint16_t port, const CallLimits& limits);
+
+// As CallContainer. After an error, the connection cannot be used again.
+StatusOr<HttpAnswer> CallOver(CommandStream& connection, const ContainerCall& call,
+                              const CallLimits& limits, size_t limit);
 
 }  // namespace drover::agent
 

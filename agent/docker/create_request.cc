@@ -93,6 +93,23 @@ json WithVariables(const json& entries, const std::map<std::string, std::string>
   return result;
 }
 
+// These calls succeed without effect, so an entrypoint with `chown -R` still starts. Podman takes a
+// profile only as a file, so there they fail for root.
+void KeepOwners(json& host, bool podman) {
+  if (podman) {
+    host.erase("CapAdd");
+    for (const char* name : {"CHOWN", "FOWNER"}) host["CapDrop"].push_back(name);
+    return;
+  }
+  json options = json::array({R"(seccomp={"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{
+      "names":["chown","lchown","fchownat","chmod","fchmodat","fchmodat2","setxattr","lsetxattr"],
+      "action":"SCMP_ACT_ERRNO","errnoRet":0}]})"});
+  for (const json& option : host["SecurityOpt"]) {
+    if (!StringOf(option).starts_with("seccomp")) options.push_back(option);
+  }
+  host["SecurityOpt"] = options;
+}
+
 void IsolateFromHost(json& host, const std::string& hostname, const Isolation& isolation) {
   for (const char* field : {"Binds", "VolumesFrom", "Links", "PortBindings", "PublishAllPorts",
                             "RestartPolicy", "AutoRemove", "Privileged", "Devices",
@@ -108,6 +125,9 @@ void IsolateFromHost(json& host, const std::string& hostname, const Isolation& i
   for (const std::string& name : isolation.local_names) {
     host["ExtraHosts"].push_back(name + ":127.0.0.1");
   }
+  if (isolation.cpu_shares > 0) host["CpuShares"] = isolation.cpu_shares;
+  if (isolation.io_weight > 0) host["BlkioWeight"] = isolation.io_weight;
+  if (isolation.keeps_owners) KeepOwners(host, isolation.podman);
   if (isolation.memory_bytes == 0) return;
   host["Memory"] = host["MemorySwap"] = isolation.memory_bytes;
   host.erase("MemoryReservation");

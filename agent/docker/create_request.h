@@ -50,6 +50,10 @@ struct Isolation {
   std::vector<ContainerMount> mounts = {};
   std::vector<std::string> local_names = {};  // resolve to 127.0.0.1, as its host name does
   uint64_t memory_bytes = 0;                  // a lower limit than its own; 0: none
+  uint32_t cpu_shares = 0, io_weight = 0;     // 0: its own
+  // For hard links to files that are in use: it cannot change a file's owner or mode by its path.
+  bool keeps_owners = false;
+  bool podman = false;
 };
 
 // The same container without a network, ports, devices, the host's namespaces, a restart policy,

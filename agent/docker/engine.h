@@ -230,6 +230,15 @@ class EventStream {
   virtual StatusOr<EngineEvent> Next(Millis timeout) = 0;
 };
 
+// The standard input and output of a command in a container; not thread safe.
+class CommandStream {
+ public:
+  virtual ~CommandStream() = default;
+  virtual Status Write(const std::string& bytes, const CallLimits& limits) = 0;
+  // More of the output; empty once the command has ended.
+  virtual StatusOr<std::string> Read(const CallLimits& limits) = 0;
+};
+
 // What commands may do to the Engine at a socket of their own.
 struct GuardRules {
   std::string socket_path;
@@ -325,6 +334,12 @@ class Engine {
   virtual StatusOr<int> RunInContainer(const std::string& /*id*/,
                                        const std::vector<std::string>& /*command*/,
                                        const CallLimits& /*limits*/) {
+    return Unavailable("the Engine does not run commands");
+  }
+  // Starts `command` in a running container. Its input ends when the stream is destroyed.
+  virtual StatusOr<std::unique_ptr<CommandStream>> OpenCommand(
+      const std::string& /*id*/, const std::vector<std::string>& /*command*/,
+      const CallLimits& /*limits*/) {
     return Unavailable("the Engine does not run commands");
   }
   // Kills it after `seconds`, or after its own timeout if that is negative. OK if it was stopped.

@@ -252,6 +252,12 @@ class EngineClient final : public Engine {
     return Exec(&api_, id, command, limits);
   }
 
+  StatusOr<std::unique_ptr<CommandStream>> OpenCommand(const std::string& id,
+                                                       const std::vector<std::string>& command,
+                                                       const CallLimits& limits) override {
+    return ExecAttached(&api_, id, command, limits);
+  }
+
   Status RestartContainer(const std::string& id, Millis grace) override {
     const int64_t seconds = (grace.count() + 999) / 1000;
     return api_

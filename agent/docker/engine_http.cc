@@ -163,6 +163,16 @@ StatusOr<std::string> HttpExchange::Read(const CallLimits& limits) {
   }
 }
 
+Status HttpExchange::Write(const std::string& bytes, const CallLimits& limits) {
+  std::optional<beast::error_code> result;
+  asio::async_write(state_->socket, asio::buffer(bytes),
+                    [&result](beast::error_code error, size_t) { result = error; });
+  Status waited = state_->RunUntil([&result] { return result.has_value(); }, limits);
+  if (!waited.ok()) state_->Close();
+  if (!waited.ok() || !*result) return waited;
+  return Unavailable("The Docker Engine has closed the connection: " + result->message());
+}
+
 StatusOr<HttpAnswer> Exchange(const std::string& socket_path, const HttpRequest& request,
                               const CallLimits& limits, size_t limit) {
   HttpExchange exchange;

@@ -35,6 +35,8 @@ class HttpExchange {
   std::string header(const std::string& name) const;  // of the answer; empty if it has none
   // More of the body, empty at its end. After DEADLINE_EXCEEDED it may be called again.
   StatusOr<std::string> Read(const CallLimits& limits);
+  // Sends raw bytes, to a command that the request has attached.
+  Status Write(const std::string& bytes, const CallLimits& limits);
 
  private:
   struct State;

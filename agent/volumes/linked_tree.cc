@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <optional>
 #include <utility>
 
@@ -117,6 +118,80 @@ StatusOr<bool> IsIntact(const Entry& entry, const struct stat& info, const Manif
   return checksum == *expected;
 }
 
+// A commit, a new translog generation and new metadata each change the name of a file. While none
+// changes, Lucene keeps the files of its commit, and the translog only grows. In descending order,
+// the translog's checkpoint is copied before its operations, and the node's metadata after the
+// shards, so that it has the mapping of every operation.
+class LiveCopier {
+ public:
+  LiveCopier(const WriteOnceFiles& files, bool links, CopyOptions options)
+      : files_(files), links_(links), options_(std::move(options)) {
+    options_.may_change = options_.reverse = true;
+  }
+
+  // `prefix` is empty, or the path of `source` with a slash.
+  Status Copy(const std::string& source, const std::string& target, const std::string& prefix) {
+    CopyOptions options = options_;
+    if (!prefix.empty()) options.omitted.clear();
+    options.handler = [&](const Entry& entry, const std::string& path,
+                          struct stat* info) -> StatusOr<bool> {
+      if (S_ISDIR(info->st_mode) && prefix.empty() &&
+          MatchesAny({"nodes/*/_state", "nodes/*/indices/*/*"}, path)) {
+        DROVER_RETURN_IF_ERROR(CopyUnchanged(entry, path + "/"));
+        return true;
+      }
+      if (!links_ || !S_ISREG(info->st_mode) || !MatchesAny(files_.patterns, prefix + path) ||
+          budget_.Takes(*info))
+        return false;
+      DROVER_ASSIGN_OR_RETURN(const bool shared, sharer_.Share(entry, *info));
+      if (!shared) return FailedPrecondition(prefix + path + " cannot be linked");
+      shared_bytes_ += static_cast<uint64_t>(info->st_size);
+      return true;
+    };
+    return CopyTree(source, target, options).status();
+  }
+
+  [[nodiscard]] uint64_t shared_bytes() const { return shared_bytes_; }
+
+ private:
+  // Without Lucene's segments, which come and go between commits.
+  static std::vector<std::string> MutableNames(const Descriptor& directory) {
+    auto names = NamesIn(directory, "").value_or(std::vector<std::string>());
+    for (const char* name : {"_state", "index", "translog"}) {
+      const StatusOr<Descriptor> inner = OpenFolderIn(directory, name, name);
+      if (!inner.ok()) continue;
+      for (std::string& file : NamesIn(*inner, name).value_or(std::vector<std::string>()))
+        names.push_back(std::move(file));
+    }
+    std::erase_if(names, [](const std::string& name) { return name.starts_with('_'); });
+    return names;
+  }
+
+  Status CopyUnchanged(const Entry& entry, const std::string& prefix) {
+    constexpr int kAttempts = 25;
+    for (int attempt = 0; attempt < kAttempts; ++attempt) {
+      DROVER_ASSIGN_OR_RETURN(const Descriptor from,
+                              OpenFolderIn(entry.from, entry.name, entry.path));
+      DROVER_ASSIGN_OR_RETURN(const Descriptor to, MakeFolderIn(entry.to, entry.name, entry.path));
+      const std::vector<std::string> before = MutableNames(from);
+      const Status copied = Copy(from.ProcPath(), to.ProcPath(), prefix);
+      if (copied.ok() && before == MutableNames(from)) return OkStatus();
+      if (!copied.ok() && copied.code() != StatusCode::kDataLoss)
+        return Annotate(copied, entry.path);
+      std::error_code error;
+      std::filesystem::remove_all(entry.to.ProcPath() + "/" + entry.name, error);
+    }
+    return FailedPrecondition(entry.path + " keeps changing; try again when clients write less");
+  }
+
+  const WriteOnceFiles& files_;
+  const bool links_;
+  CopyOptions options_;
+  FileSharer sharer_;
+  SmallFileBudget budget_;
+  uint64_t shared_bytes_ = 0;
+};
+
 }  // namespace
 
 bool MatchesAny(const std::vector<std::string>& patterns, const std::string& path) {
@@ -166,6 +241,13 @@ StatusOr<LinkedTree> LinkTree(const std::string& source, const std::string& targ
   tree.sum.bytes += tree.shared_bytes;
   tree.sum.files += shared_files;
   return tree;
+}
+
+StatusOr<uint64_t> LinkLiveData(const std::string& source, const std::string& target,
+                                const WriteOnceFiles& files, bool links, CopyOptions options) {
+  LiveCopier copier(files, links, std::move(options));
+  DROVER_RETURN_IF_ERROR(copier.Copy(source, target, ""));
+  return copier.shared_bytes();
 }
 
 StatusOr<TreeSum> RestoreLinkedTree(const std::string& source, const std::string& target,

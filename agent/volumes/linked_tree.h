@@ -45,6 +45,12 @@ bool RulesOutLinks(int error);
 StatusOr<LinkedTree> LinkTree(const std::string& source, const std::string& target,
                               const WriteOnceFiles& files, CopyOptions options);
 
+// As LinkTree, for the data directory of a node that runs. Each shard and the node's metadata are
+// copied as of one moment each. Without `links`, write-once files are copied too. Returns the bytes
+// that are shared.
+StatusOr<uint64_t> LinkLiveData(const std::string& source, const std::string& target,
+                                const WriteOnceFiles& files, bool links, CopyOptions options);
+
 // Fills `target` from a tree that LinkTree made, with the owners and modes of its manifest.
 // DATA_LOSS if a shared file is damaged. The caller compares the sum.
 StatusOr<TreeSum> RestoreLinkedTree(const std::string& source, const std::string& target,

@@ -55,6 +55,7 @@ struct CopyOptions {
   // The source is in use, and the copy need not be of one moment. What disappears is left out.
   bool may_change = false;
   std::vector<std::string> omitted = {};  // patterns as for MatchesAny
+  bool reverse = false;                   // takes the names in descending order
 };
 
 // Copies all in `source` but kKeptFolder into `target`, which is an empty folder: contents, links,

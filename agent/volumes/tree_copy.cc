@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <climits>
 #include <list>
 #include <map>
@@ -45,8 +46,8 @@ class Copier {
       : options_(options), target_(target) {}
 
   Status CopyFolder(const std::shared_ptr<const Folder>& folder, const std::string& without) {
-    DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                            NamesIn(folder->from, folder->path));
+    DROVER_ASSIGN_OR_RETURN(std::vector<std::string> names, NamesIn(folder->from, folder->path));
+    if (options_.reverse) std::ranges::reverse(names);
     for (const std::string& name : names) {
       if (name == without || MatchesAny(options_.omitted, folder->inside + name)) continue;
       DROVER_RETURN_IF_ERROR(options_.go_on());

@@ -25,10 +25,13 @@ inline constexpr char kLinkedBackups[] = "linked-backups";
 inline constexpr char kNodeReturn[] = "node-return";
 // Has the command move-data, and reports unused volumes.
 inline constexpr char kMoveData[] = "move-data";
+// Rehearses on a copy of a node's data, and with its present image.
+inline constexpr char kRehearsalCopy[] = "rehearsal-copy";
 
-inline constexpr const char* kAll[] = {
-    kMoveData,    kGuardedRecreate, kContainerComparison, kRetainedRestore, kTunnels,
-    kLocalImages, kHooks,           kStartChecks,         kLinkedBackups,   kNodeReturn};
+inline constexpr const char* kAll[] = {kMoveData,        kGuardedRecreate, kContainerComparison,
+                                       kRetainedRestore, kTunnels,         kLocalImages,
+                                       kHooks,           kStartChecks,     kLinkedBackups,
+                                       kNodeReturn,      kRehearsalCopy};
 
 }  // namespace drover::capability
 

@@ -8,6 +8,8 @@
 
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/rehearsal/node_copy.h"
+#include "agent/docker/image_store.h"
 #include "common/base/log.h"
 #include "common/rpc/proto_time.h"
 
@@ -17,6 +19,7 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr char kRoom[] = "rehearsal";
+constexpr char kRehearsalPrefix[] = "drover-rehearsal-";
 constexpr uint32_t kLogLines = 40;
 constexpr size_t kMaxAnswer = 1024 * 1024;
 constexpr Millis kLongestCall{60'000};
@@ -52,6 +55,10 @@ struct Rehearsals::Present {
   Status error;           // why there is no container
   std::string container;  // its id, once it was started
   std::string address;
+  std::shared_ptr<const NodeCopy> copy;  // once it is complete
+  uint64_t full_copy_bytes = 0;
+  std::mutex calling;
+  std::unique_ptr<CommandStream> connection;  // guarded by `calling`
 };
 
 Rehearsals::Rehearsals(Parts parts) : parts_(std::move(parts)) {}
@@ -112,7 +119,7 @@ Status Rehearsals::CheckOrder(const std::string& id, const v1::StartRehearsal& o
 StatusOr<v1::Rehearsal> Rehearsals::Start(const std::string& id, const v1::StartRehearsal& order) {
   DROVER_RETURN_IF_ERROR(CheckOrder(id, order));
   // From the host, the container's address leads nowhere, or to something else.
-  if (parts_.engine->Info().value_or(EngineInfo()).rootless) {
+  if (!order.has_copy() && parts_.engine->Info().value_or(EngineInfo()).rootless) {
     return FailedPrecondition(
         "This host's Engine is rootless, so the agent cannot reach a rehearsal container; rehearse "
         "on another host");
@@ -131,14 +138,22 @@ StatusOr<v1::Rehearsal> Rehearsals::Start(const std::string& id, const v1::Start
                                 "abandoned, it is removed within " +
                                 FormatDuration(std::max(left, Millis(1'000))));
     }
-    if (before == nullptr || before->id != id) {
-      if (before != nullptr) DROVER_RETURN_IF_ERROR(Remove(before));
-      DROVER_RETURN_IF_ERROR(Sweep(""));
+    const bool is_new = before == nullptr || before->id != id;
+    if (is_new || before->order.round() < order.round()) {
+      if (is_new) {
+        DROVER_RETURN_IF_ERROR(before != nullptr ? Remove(before) : Sweep(""));
+      } else {
+        before->stop.canceled = true;
+        if (before->worker.joinable()) before->worker.join();
+        DROVER_RETURN_IF_ERROR(before->error);
+        DROVER_RETURN_IF_ERROR(RemoveLabelled(parts_.engine, kRehearsalLabel));
+      }
       DROVER_ASSIGN_OR_RETURN(ContainerDetail member,
                               parts_.member(order.project(), order.service()));
       const auto present = std::make_shared<Present>();
       present->id = id;
       present->order = order;
+      if (!is_new) present->copy = before->copy;
       present->lease_ends = parts_.now() + kLongestLease;
       const std::lock_guard lock(mutex_);
       present_ = present;
@@ -153,7 +168,7 @@ StatusOr<v1::Rehearsal> Rehearsals::Start(const std::string& id, const v1::Start
 NewContainer MadeAfter(const ContainerDetail& member, const std::string& id,
                        const v1::StartRehearsal& order) {
   NewContainer made;
-  made.name = "drover-rehearsal-" + id;
+  made.name = kRehearsalPrefix + id;
   made.image = order.image();
   made.user = member.user;
   made.labels = {{kRehearsalLabel, id}};
@@ -188,17 +203,47 @@ NewContainer MadeAfter(const ContainerDetail& member, const std::string& id,
   return made;
 }
 
+StatusOr<std::string> Rehearsals::StartEmpty(Present& present, const ContainerDetail& member,
+                                             const std::string& image) {
+  NewContainer made = MadeAfter(member, present.id, present.order);
+  made.image = image;
+  DROVER_ASSIGN_OR_RETURN(const std::string id, parts_.engine->CreateContainer(made));
+  if (present.stop.canceled) return Aborted("The rehearsal was canceled");
+  DROVER_RETURN_IF_ERROR(parts_.engine->StartContainer(id));
+  return id;
+}
+
+StatusOr<std::string> Rehearsals::StartOnCopy(Present& present, const ContainerDetail& member,
+                                              const std::string& image) {
+  DROVER_ASSIGN_OR_RETURN(const ImageDetail local, parts_.engine->InspectImage(image));
+  DROVER_ASSIGN_OR_RETURN(ContainerPreview definition,
+                          parts_.define(present.order, member, local.id, present.stop));
+  if (present.copy == nullptr) {
+    const auto copy =
+        std::make_shared<NodeCopy>(parts_.engine, parts_.directory, present.order.copy());
+    uint64_t full_copy_bytes = 0;
+    const Status copied = copy->CopyData(member, present.stop, &full_copy_bytes);
+    const std::lock_guard lock(mutex_);
+    present.full_copy_bytes = full_copy_bytes;
+    DROVER_RETURN_IF_ERROR(copied);
+    present.copy = copy;
+  }
+  return present.copy->Start(kRehearsalPrefix + present.id, present.order, std::move(definition),
+                             {.image = local.id, .labels = {{kRehearsalLabel, present.id}}});
+}
+
 Status Rehearsals::Make(Present& present, const ContainerDetail& member) {
+  const v1::StartRehearsal& order = present.order;
   const auto tell = [this, &present](const v1::OperationProgress& progress) {
     const std::lock_guard lock(mutex_);
     present.progress = "pulling the image: " + progress.text();
   };
-  DROVER_RETURN_IF_ERROR(parts_.pull(present.order.image(), tell, present.stop));
+  if (order.round() == 0) DROVER_RETURN_IF_ERROR(parts_.pull(order.image(), tell, present.stop));
   if (present.stop.canceled) return Aborted("The rehearsal was canceled");
-  DROVER_ASSIGN_OR_RETURN(const std::string id, parts_.engine->CreateContainer(
-                                                    MadeAfter(member, present.id, present.order)));
-  if (present.stop.canceled) return Aborted("The rehearsal was canceled");
-  DROVER_RETURN_IF_ERROR(parts_.engine->StartContainer(id));
+  const std::string image = order.current() ? LocalImageId(parts_.engine, member) : order.image();
+  DROVER_ASSIGN_OR_RETURN(const std::string id, order.has_copy()
+                                                    ? StartOnCopy(present, member, image)
+                                                    : StartEmpty(present, member, image));
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail detail, parts_.engine->InspectContainer(id));
   const std::lock_guard lock(mutex_);
   present.container = id;
@@ -228,7 +273,7 @@ StatusOr<std::shared_ptr<Rehearsals::Present>> Rehearsals::Find(const std::strin
 StatusOr<v1::Rehearsal> Rehearsals::Look(const std::string& id) {
   DROVER_ASSIGN_OR_RETURN(const std::shared_ptr<Present> present, Find(id));
   v1::Rehearsal view;
-  view.set_container_name("drover-rehearsal-" + id);
+  view.set_container_name(kRehearsalPrefix + id);
   std::string container;
   {
     const std::lock_guard lock(mutex_);
@@ -237,6 +282,7 @@ StatusOr<v1::Rehearsal> Rehearsals::Look(const std::string& id) {
     if (!present->error.ok()) {
       view.set_state(v1::REHEARSAL_STATE_ENDED);
       *view.mutable_error() = ToOperationError(present->error);
+      view.set_full_copy_bytes(present->full_copy_bytes);
       return view;
     }
   }
@@ -258,6 +304,19 @@ void Rehearsals::AddEnd(const ContainerDetail& detail, v1::Rehearsal* view) {
     view->add_log(line);
 }
 
+StatusOr<HttpAnswer> Rehearsals::CallWithin(Present& present, const std::string& container,
+                                            const ContainerCall& call, const CallLimits& limits) {
+  const std::lock_guard lock(present.calling);
+  if (present.connection == nullptr) {
+    auto opened = ConnectWithin(parts_.engine, container, call.port, limits);
+    if (!opened.ok()) return Unavailable(Message(opened.status()));
+    present.connection = *std::move(opened);
+  }
+  StatusOr<HttpAnswer> answer = CallOver(*present.connection, call, limits, kMaxAnswer);
+  if (!answer.ok()) present.connection.reset();
+  return answer;
+}
+
 StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
                                                const v1::CallRehearsal& call) {
   DROVER_RETURN_IF_ERROR(CheckCall(call));
@@ -277,8 +336,12 @@ StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
   if (!detail.ok()) return detail.status();
   const auto label = detail->labels.find(kRehearsalLabel);
   if (label == detail->labels.end() || label->second != id) return NotKnown(id);
-  if (detail->state != "running" || AddressOf(*detail) != request.address ||
-      request.address.empty()) {
+  const bool is_within = present->order.has_copy();
+  if (is_within) {
+    request.address = "127.0.0.1";
+    if (detail->state != "running") return Unavailable("The rehearsal container has stopped");
+  } else if (detail->state != "running" || AddressOf(*detail) != request.address ||
+             request.address.empty()) {
     return Unavailable("The rehearsal container has no address in a Docker network");
   }
   request.port = static_cast<uint16_t>(present->order.port());
@@ -286,8 +349,10 @@ StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
   request.target = call.path();
   request.json = call.body();
   const Millis timeout = std::clamp(ToMillis(call.timeout()), Millis(100), kLongestCall);
-  DROVER_ASSIGN_OR_RETURN(
-      HttpAnswer got, parts_.call(request, {steady_clock::now() + timeout, nullptr}, kMaxAnswer));
+  const CallLimits limits{steady_clock::now() + timeout, &present->stop.canceled};
+  DROVER_ASSIGN_OR_RETURN(HttpAnswer got, is_within
+                                              ? CallWithin(*present, container, request, limits)
+                                              : parts_.call(request, limits, kMaxAnswer));
   v1::RehearsalAnswer answer;
   answer.set_status(static_cast<uint32_t>(got.status_code));
   answer.set_body(std::move(got.body));
@@ -308,6 +373,7 @@ Status Rehearsals::Remove(const std::shared_ptr<Present>& present) {
 Status Rehearsals::Sweep(const std::string& but) {
   swept_ = false;
   DROVER_RETURN_IF_ERROR(RemoveLabelled(parts_.engine, kRehearsalLabel, but));
+  if (but.empty()) DROVER_RETURN_IF_ERROR(RemoveNodeCopy(parts_.directory));
   swept_ = true;
   return OkStatus();
 }
@@ -327,17 +393,28 @@ Status Rehearsals::End(const std::string& id, bool keep) {
 void Rehearsals::Tend() {
   const std::lock_guard turn(turn_);
   std::shared_ptr<Present> present;
+  std::shared_ptr<const NodeCopy> copy;
   {
     const std::lock_guard lock(mutex_);
     present = present_;
+    if (present != nullptr && present->error.ok() && !present->container.empty())
+      copy = present->copy;
   }
   Status done = OkStatus();
   if (present != nullptr && !present->kept && parts_.now() >= present->lease_ends) {
     LogWarning(kRoom,
                "the rehearsal " + present->id + " was idle for too long: removing its container");
     done = Remove(present);
+  } else if (const Status room = copy != nullptr ? copy->CheckDisks() : OkStatus(); !room.ok()) {
+    present->stop.canceled = true;
+    if (present->worker.joinable()) present->worker.join();
+    {
+      const std::lock_guard lock(mutex_);
+      present->error = room;
+    }
+    done = Sweep("");
   } else if (!swept_) {
-    done = Sweep(present != nullptr ? present->id : "");
+    done = Sweep(present != nullptr && !present->stop.canceled ? present->id : "");
   }
   if (!done.ok()) LogDebug(kRoom, Message(done));
 }

@@ -36,6 +36,12 @@ class Rehearsals {
         pull;
     std::function<StatusOr<HttpAnswer>(const ContainerCall&, const CallLimits&, size_t)> call =
         CallContainer;
+    // For a copy: of the container that is there if the order says `current`, else of the next one.
+    std::function<StatusOr<ContainerPreview>(const v1::StartRehearsal& order,
+                                             const ContainerDetail& member,
+                                             const std::string& image_id, const StopRequest& stop)>
+        define;
+    std::string directory;  // for a copy
     std::function<SteadyTime()> now = std::chrono::steady_clock::now;
   };
 
@@ -48,7 +54,7 @@ class Rehearsals {
   StatusOr<v1::Rehearsed> Answer(const v1::Rehearse& query);
 
   // To be called every few seconds: removes what an earlier agent left, and the container whose
-  // lease is over.
+  // lease is over or whose copy fills a disk.
   void Tend();
 
  private:
@@ -63,12 +69,20 @@ class Rehearsals {
   // Runs on the rehearsal's own thread.
   void Prepare(Present& present, const ContainerDetail& member);
   Status Make(Present& present, const ContainerDetail& member);
+  // Both return the ID of the container that they have started.
+  StatusOr<std::string> StartEmpty(Present& present, const ContainerDetail& member,
+                                   const std::string& image);
+  StatusOr<std::string> StartOnCopy(Present& present, const ContainerDetail& member,
+                                    const std::string& image);
+  StatusOr<HttpAnswer> CallWithin(Present& present, const std::string& container,
+                                  const ContainerCall& call, const CallLimits& limits);
   // The present one, its lease extended.
   StatusOr<std::shared_ptr<Present>> Find(const std::string& id);
   void AddEnd(const ContainerDetail& detail, v1::Rehearsal* view);
   // Stops what prepares it and removes it.
   Status Remove(const std::shared_ptr<Present>& present);
-  // Removes every container with the label but that of the rehearsal `but`; empty: each.
+  // Removes every container with the label but that of the rehearsal `but`; empty: each, and the
+  // copy.
   Status Sweep(const std::string& but);
 
   const Parts parts_;

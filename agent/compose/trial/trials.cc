@@ -1,7 +1,6 @@
 #include "agent/compose/trial/trials.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <thread>
 
@@ -16,9 +15,8 @@
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/project/service_hooks.h"
-#include "agent/compose/trial/trial_memory.h"
+#include "agent/compose/trial/trial_container.h"
 #include "agent/compose/trial/trial_watch.h"
-#include "agent/docker/create_request.h"
 #include "agent/docker/image_store.h"
 #include "common/base/log.h"
 #include "common/base/words.h"
@@ -30,33 +28,6 @@ namespace drover::agent {
 namespace {
 
 constexpr Millis kTrialPoll{250};
-
-std::string FieldOf(const ContainerFields& fields, const std::vector<std::string>& path) {
-  const auto found = fields.find(path);
-  return found == fields.end() ? "" : found->second;
-}
-
-// The names by which the container reaches itself in its networks.
-std::vector<std::string> OwnNames(const ContainerFields& fields, const std::string& service) {
-  std::vector<std::string> names = {service};
-  if (const std::string name = FieldOf(fields, {"Name"}); !name.empty()) {
-    names.push_back(NameBefore(name));
-  }
-  for (const auto& [path, value] : fields) {
-    if (path.size() == 4 && path[0] == "Networks" && path[2] == "Aliases") names.push_back(path[3]);
-  }
-  return names;
-}
-
-// A mount that is too large to copy is read-only, and has the files from the last start.
-std::vector<InlineFile> WritableFiles(std::vector<InlineFile> files,
-                                      const std::vector<ContainerMount>& mounts) {
-  std::erase_if(files, [&mounts](const InlineFile& file) {
-    const ContainerMount* mount = MountAt(mounts, file.path);
-    return mount != nullptr && !mount->writable;
-  });
-  return files;
-}
 
 }  // namespace
 
@@ -106,6 +77,13 @@ StatusOr<ContainerPreview> Trials::NextDefinition(const Job& job, const Prepared
   return FailedPrecondition("Compose would recreate the network " + next->removed_network);
 }
 
+StatusOr<ContainerPreview> Trials::RunningDefinition(const Job& job, const Prepared& prepared,
+                                                     const ContainerDetail& current) {
+  const std::string& service = job.order.verb().trial_start().service();
+  return ExistingDefinition(parts_.engine, current,
+                            ConfigOf(parts_.catalog, job, prepared, service), prepared.files);
+}
+
 StatusOr<v1::TrialRun> Trials::Watch(const Job& job, const std::string& id) {
   const v1::TrialStart& verb = job.order.verb().trial_start();
   SteadyTime until = std::chrono::steady_clock::now() + ToMillis(verb.timeout());
@@ -131,10 +109,7 @@ StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& defin
                                    const std::string& image_id, const TrialData& data) {
   const v1::TrialStart& verb = job.order.verb().trial_start();
   const std::string& variable = verb.java_options_variable();
-  const std::string entry = FieldOf(definition.fields, {"Config", "Env", variable});
-  const uint64_t limit =
-      std::strtoull(FieldOf(definition.fields, {"HostConfig", "Memory"}).c_str(), nullptr, 10);
-  const std::string java_options = entry.substr(entry.find('=') + 1);
+  const auto [java_options, limit] = MemoryOf(definition, variable);
   const StatusOr<TrialMemory> fitted = FitTrial(java_options, limit, AvailableMemory());
   if (!fitted.ok() && limit > 0 && HeapIn(java_options) >= limit) {
     // That needs no start.
@@ -145,27 +120,20 @@ StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& defin
     return run;
   }
   DROVER_ASSIGN_OR_RETURN(const TrialMemory memory, fitted);
-  Isolation isolation{
-      .image = image_id,
-      // An image that Compose has built passes these two labels on.
-      .labels = {{kTrialLabel, parts_.state_dir}, {kProjectLabel, ""}, {kServiceLabel, ""}},
-      .environment = {verb.environment().begin(), verb.environment().end()},
-      .local_names = OwnNames(definition.fields, verb.service()),
-      .memory_bytes = memory.lower_limit};
-  if (!memory.java_options.empty()) isolation.environment[variable] = memory.java_options;
-  const std::string scratch = parts_.state_dir + "/trial";
+  const TrialContainer trial{
+      .name = "drover-trial-" + crypto::Sha256Hex(parts_.state_dir).substr(0, 8),
+      .service = verb.service(),
+      .scratch = parts_.state_dir + "/trial",
+      .data = data,
+      .java_options_variable = variable,
+      .memory = memory,
+      .isolation = {.image = image_id,
+                    .labels = {{kTrialLabel, parts_.state_dir}},
+                    .environment = {verb.environment().begin(), verb.environment().end()}}};
   std::vector<std::string> omitted;
   const auto start = [&]() -> StatusOr<v1::TrialRun> {
-    std::filesystem::create_directories(scratch);
-    std::filesystem::permissions(scratch, std::filesystem::perms::owner_all);
-    DROVER_ASSIGN_OR_RETURN(isolation.mounts, MakeTrialMounts(parts_.engine, definition.mounts,
-                                                              data, scratch, &omitted));
-    DROVER_ASSIGN_OR_RETURN(const std::string request,
-                            IsolatedRequest(definition.request, isolation));
-    const std::string name = "drover-trial-" + crypto::Sha256Hex(parts_.state_dir).substr(0, 8);
     DROVER_ASSIGN_OR_RETURN(const std::string id,
-                            parts_.engine->CreateFromRequest(
-                                name, request, WritableFiles(definition.files, isolation.mounts)));
+                            CreateTrialContainer(parts_.engine, definition, trial, &omitted));
     return Watch(job, id);
   };
   if (!is_clear_) DROVER_RETURN_IF_ERROR(Clear());
@@ -222,9 +190,7 @@ StatusOr<v1::OperationEnd> Trials::Run(const Job& job, const Prepared& prepared)
   const bool failed = result.next().outcome() == v1::TRIAL_OUTCOME_EXITED ||
                       result.next().outcome() == v1::TRIAL_OUTCOME_TIMED_OUT;
   if (!failed || verb.only_next()) return end;
-  const auto running =
-      ExistingDefinition(parts_.engine, current,
-                         ConfigOf(parts_.catalog, job, prepared, verb.service()), prepared.files);
+  const auto running = RunningDefinition(job, prepared, current);
   if (!running.ok()) return end;
   const StatusOr<v1::TrialRun> control =
       Try(job, *running, LocalImageId(parts_.engine, current), real);

@@ -36,9 +36,13 @@ class Trials {
   // Removes what an earlier agent, or a failed cleanup, has left. Call it every few seconds.
   void RemoveLeftovers();
 
- private:
+  // Of the service in the job's TrialStart: what Compose would create, and what is there.
   StatusOr<ContainerPreview> NextDefinition(const Job& job, const Prepared& prepared,
                                             const std::string& image_id);
+  StatusOr<ContainerPreview> RunningDefinition(const Job& job, const Prepared& prepared,
+                                               const ContainerDetail& current);
+
+ private:
   StatusOr<v1::TrialRun> Try(const Job& job, const ContainerPreview& definition,
                              const std::string& image_id, const TrialData& data);
   StatusOr<v1::TrialRun> Watch(const Job& job, const std::string& id);

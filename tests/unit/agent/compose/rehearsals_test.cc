@@ -46,6 +46,7 @@ class RehearsalsTest : public testing::Test {
     Rehearsals::Parts parts;
     parts.engine = &engine_;
     parts.policy = &policy_;
+    parts.directory = folder_.At("rehearsal");
     parts.member = [this](const auto&, const auto&) { return member_; };
     parts.pull = [this](const auto&, const auto&, const StopRequest& stop) {
       if (pull_hangs_) {

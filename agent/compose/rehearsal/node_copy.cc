@@ -1,0 +1,175 @@
+#include "agent/compose/rehearsal/node_copy.h"
+
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "agent/compose/containers/stopped_folder.h"
+#include "agent/compose/inspection/host_reporter.h"
+#include "agent/compose/trial/trial_container.h"
+#include "agent/policy/policy.h"
+#include "agent/volumes/backup_cost.h"
+#include "agent/volumes/cold_copy.h"
+#include "agent/volumes/descriptor.h"
+#include "common/base/files.h"
+
+namespace drover::agent {
+namespace {
+
+// Of a data directory, only this is copied. It can also hold heap dumps and repositories.
+constexpr char kNodesDirectory[] = "nodes";
+// In kKeptFolder, if files can be linked only within their volume. A record names that volume.
+constexpr char kCopyInVolume[] = ".rehearsal";
+constexpr char kVolumeRecord[] = "volume-";
+
+bool IsOnSameDisk(const std::string& one, const std::string& other) {
+  struct stat first {};
+  struct stat second {};
+  return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 &&
+         first.st_dev == second.st_dev;
+}
+
+// The margin is what a merge can write between two checks.
+Status CheckWatermark(const std::string& source, const v1::RehearsalCopy& order, uint64_t added) {
+  constexpr double kMiB = 1 << 20;
+  struct statvfs disk {};
+  if (::statvfs(source.c_str(), &disk) != 0) return FileFailure(source, "inspected");
+  const auto total = static_cast<double>(disk.f_blocks * disk.f_frsize);
+  const auto free = static_cast<double>(disk.f_bavail * disk.f_frsize);
+  const double needed = std::max(total * (100 - order.max_used_percent()) / 100,
+                                 static_cast<double>(order.min_free_bytes())) +
+                        std::min(total / 50, 1024 * kMiB) + static_cast<double>(added);
+  if (free >= needed) return OkStatus();
+  return MakeStatus(StatusCode::kResourceExhausted,
+                    "the disk of " + source + " has " +
+                        std::to_string(static_cast<int64_t>(free / kMiB)) +
+                        " MiB free, and the copy must leave the live node " +
+                        std::to_string(static_cast<int64_t>(needed / kMiB)) +
+                        " MiB, clear of its high disk watermark; free disk space there");
+}
+
+}  // namespace
+
+Status NodeCopy::CheckDisks() const {
+  for (const Part& part : parts_) {
+    DROVER_RETURN_IF_ERROR(IsOnSameDisk(part.source, part.copy)
+                               ? CheckWatermark(part.source, order_, 0)
+                               : CheckRoom(part.copy, 0, "The rehearsal"));
+  }
+  return OkStatus();
+}
+
+Status NodeCopy::CopyPart(const std::string& path, const std::string& source,
+                          const StopRequest& stop, uint64_t* full_copy_bytes) {
+  const WriteOnceFiles write_once{{order_.write_once().begin(), order_.write_once().end()}};
+  DROVER_ASSIGN_OR_RETURN(const Descriptor top, OpenFolder(source));
+  // The copy of a symbolic link could lead to the live data.
+  DROVER_RETURN_IF_ERROR(
+      OpenFolderIn(top, kNodesDirectory, source + "/" + kNodesDirectory).status());
+  CopyOptions options;
+  DROVER_ASSIGN_OR_RETURN(options.omitted, NamesIn(top, source));
+  std::erase(options.omitted, kNodesDirectory);
+  options.omitted.insert(options.omitted.end(), order_.omitted().begin(), order_.omitted().end());
+  DROVER_ASSIGN_OR_RETURN(const BackupCost cost,
+                          MeasureBackup(source, directory_, write_once, options.omitted));
+  DROVER_RETURN_IF_ERROR(IsOnSameDisk(source, cost.directory)
+                             ? CheckWatermark(source, order_, cost.copied_bytes)
+                             : CheckRoom(cost.directory, cost.copied_bytes, "The copy"));
+  if (!cost.links && !order_.full_copy()) {
+    *full_copy_bytes = cost.total_bytes;
+    return FailedPrecondition("the files in " + source + " cannot be linked");
+  }
+  const std::string number = std::to_string(parts_.size());
+  Part part{path, source, directory_ + "/data-" + number};
+  if (cost.directory == source) {
+    DROVER_RETURN_IF_ERROR(
+        WriteFileAtomically(directory_ + "/" + kVolumeRecord + number, source, 0600));
+    part.copy = source + "/" + kKeptFolder + "/" + kCopyInVolume;
+    DROVER_ASSIGN_OR_RETURN(const Descriptor kept, MakeFolderIn(top, kKeptFolder, part.copy));
+    DROVER_RETURN_IF_ERROR(MakeFolderIn(kept, kCopyInVolume, part.copy).status());
+  } else {
+    std::filesystem::create_directory(part.copy);
+  }
+  parts_.push_back(part);
+  options.go_on = [&] {
+    return stop.canceled ? Aborted("The rehearsal was canceled") : CheckDisks();
+  };
+  DROVER_ASSIGN_OR_RETURN(const uint64_t shared,
+                          LinkLiveData(source, part.copy, write_once, cost.links, options));
+  shares_files_ = shares_files_ || shared > 0;
+  return OkStatus();
+}
+
+Status NodeCopy::CopyData(const ContainerDetail& node, const StopRequest& stop,
+                          uint64_t* full_copy_bytes) {
+  std::filesystem::create_directories(directory_);
+  std::filesystem::permissions(directory_, std::filesystem::perms::owner_all);
+  for (const std::string& path : order_.data_paths()) {
+    DROVER_ASSIGN_OR_RETURN(const std::string source,
+                            FolderAt(engine_, node, path, /*to_change=*/false));
+    DROVER_RETURN_IF_ERROR(CopyPart(path, source, stop, full_copy_bytes));
+  }
+  return OkStatus();
+}
+
+StatusOr<std::string> NodeCopy::Start(const std::string& name, const v1::StartRehearsal& start,
+                                      ContainerPreview definition, Isolation isolation) const {
+  constexpr uint32_t kLowCpuShares = 128;  // of 1024
+  constexpr uint32_t kLowIoWeight = 10;    // of 500
+  TrialData empty{{order_.data_paths().begin(), order_.data_paths().end()}};
+  for (const std::string& path : start.left_out_mounts()) {
+    empty.paths.push_back(path);
+    // A trial keeps a read-only mount as it is.
+    for (ContainerMount& mount : definition.mounts)
+      mount.writable = mount.writable || LiesUnder(mount.destination, path);
+  }
+  for (const Part& part : parts_) {
+    isolation.mounts.push_back(
+        {"bind", "", part.copy + "/" + kNodesDirectory, part.path + "/" + kNodesDirectory});
+  }
+  isolation.environment = {start.environment().begin(), start.environment().end()};
+  isolation.cpu_shares = kLowCpuShares;
+  isolation.io_weight = kLowIoWeight;
+  isolation.keeps_owners = shares_files_;
+  isolation.podman = engine_->Info().value_or(EngineInfo()).podman;
+  const DefinedMemory defined = MemoryOf(definition, order_.java_options_variable());
+  DROVER_ASSIGN_OR_RETURN(const TrialMemory memory,
+                          FitTrial(defined.java_options, defined.limit, AvailableMemory()));
+  TrialContainer trial{
+      name,   start.service(),     directory_ + "/mounts", empty, order_.java_options_variable(),
+      memory, std::move(isolation)};
+  for (std::vector<std::string> omitted;; trial.isolation.io_weight = 0) {
+    DROVER_ASSIGN_OR_RETURN(std::string id,
+                            CreateTrialContainer(engine_, definition, trial, &omitted));
+    Status started = engine_->StartContainer(id);
+    if (started.ok()) return id;
+    // Some kernels have no I/O weights, and only the start shows that.
+    if (trial.isolation.io_weight == 0) return started;
+    DROVER_RETURN_IF_ERROR(engine_->RemoveContainer(id));
+  }
+}
+
+Status RemoveNodeCopy(const std::string& directory) {
+  std::error_code error;
+  const StatusOr<Descriptor> own = OpenFolder(directory);
+  if (own.status().code() == StatusCode::kNotFound) return OkStatus();
+  DROVER_RETURN_IF_ERROR(own.status());
+  DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(*own, directory));
+  for (const std::string& name : names) {
+    if (!name.starts_with(kVolumeRecord)) continue;
+    DROVER_ASSIGN_OR_RETURN(const std::string source, ReadFile(own->ProcPath() + "/" + name));
+    const StatusOr<Descriptor> top = OpenFolder(source);
+    const auto kept = top.ok() ? OpenFolderIn(*top, kKeptFolder, source) : top.status();
+    if (!kept.ok()) continue;
+    std::filesystem::remove_all(kept->ProcPath() + "/" + kCopyInVolume, error);
+    if (error) return Internal("The copy in " + source + " cannot be removed: " + error.message());
+    // Only if it is empty.
+    std::filesystem::remove(top->ProcPath() + "/" + kKeptFolder, error);
+  }
+  std::filesystem::remove_all(directory, error);
+  return error ? Internal(directory + " cannot be removed: " + error.message()) : OkStatus();
+}
+
+}  // namespace drover::agent
