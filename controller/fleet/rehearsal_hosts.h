@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,14 @@
 #include "common/base/time.h"
 
 namespace drover::fleet {
+
+// As the message RehearsalCopy of the agents.
+struct RehearsalCopy {
+  std::vector<std::string> data_paths;
+  double max_used_percent = 100;
+  uint64_t min_free_bytes = 0;
+  bool full_copy = false;
+};
 
 struct RehearsalOrder {
   std::string project, service;  // whose container it is made after
@@ -23,6 +32,10 @@ struct RehearsalOrder {
   uint64_t memory_bytes = 0;
   int port = 0;
   Millis lease{};  // not asked about for so long, the host removes it by itself
+  // These need capability::kRehearsalCopy.
+  std::optional<RehearsalCopy> copy = std::nullopt;
+  bool current = false;  // it runs the member's image
+  uint32_t round = 0;    // a higher one replaces the container, and keeps the copy
 };
 
 struct RehearsalView {
@@ -34,6 +47,7 @@ struct RehearsalView {
   bool oom_killed = false;
   std::vector<std::string> log;  // its last lines, where it ended by itself
   Status error;                  // not OK: why there is no container
+  uint64_t full_copy_bytes = 0;  // with `error`: what RehearsalCopy::full_copy would copy
 };
 
 struct NodeCall {

@@ -4,8 +4,11 @@ drover_room(drover_messages SOURCES messages.cc DEPENDS drover_rpc drover_contro
 # The rules and REST calls of two jobs, which are tested without a controller.
 drover_room(drover_index_calls
   SOURCES
+    rehearsal/generated_searches.cc
     rehearsal/rehearsal.cc
     rehearsal/rehearsal_node.cc
+    rehearsal/search_results.cc
+    rehearsal/searches.cc
     reindex/reindex.cc
     reindex/reindex_api.cc
     reindex/reindex_body.cc
@@ -29,7 +32,9 @@ drover_room(drover_jobs
     leftovers.cc
     discovery/node_endpoints.cc
     discovery/node_groups.cc
+    rehearsal/comparison.cc
     rehearsal/rehearsal_host.cc
+    rehearsal/rehearsal_indexes.cc
     rehearsal/rehearsal_run.cc
     reindex/reindex_care.cc
     reindex/reindex_run.cc

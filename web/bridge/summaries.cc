@@ -56,7 +56,7 @@ std::string_view SummaryOf(std::string_view method) {
       {"PlanRestore", "Show what a snapshot restore would do, without changing anything"},
       {"PrepareRepository", "Show the changes that each host needs for a snapshot repository"},
       {"ProveSnapshot", "Test a snapshot by restoring some indexes under temporary names"},
-      {"Rehearse", "Restore part of a snapshot into a temporary node of another version"},
+      {"Rehearse", "Open the data and compare searches on a temporary node of another version"},
       {"ReindexIndexes", "Reindex old indexes so that the next major version can open them"},
       {"RemoveCluster", "Unregister a cluster; its nodes, snapshots and history are kept"},
       {"RemoveLeftover", "Permanently delete a volume backup or retained data"},

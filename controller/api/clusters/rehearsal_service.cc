@@ -1,8 +1,11 @@
 #include "controller/api/clusters/rehearsal_service.h"
 
+#include <algorithm>
 #include <optional>
+#include <sstream>
 #include <utility>
 
+#include "common/base/time_name.h"
 #include "common/crypto/crypto.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/snapshots/snapshots.h"
@@ -18,22 +21,53 @@ constexpr size_t kSample = 2;
 constexpr size_t kLargestSample = 1000;
 constexpr Millis kInspectTimeout{30'000};
 
-StatusOr<rollout::RehearsalRequest> WantedBy(const pb::RehearseRequest& request) {
+StatusOr<std::vector<jobs::Search>> GivenSearches(const pb::RehearseRequest& request) {
+  constexpr int kMostSearches = 1000;
+  if (request.searches_size() > kMostSearches)
+    return InvalidArgument("a rehearsal takes at most " + std::to_string(kMostSearches) +
+                           " searches");
+  std::vector<jobs::Search> searches;
+  for (const pb::GivenSearch& given : request.searches()) {
+    DROVER_ASSIGN_OR_RETURN(jobs::Search search,
+                            jobs::SearchAt(given.name(), given.path(), given.body()));
+    searches.push_back(std::move(search));
+  }
+  return searches;
+}
+
+StatusOr<rollout::RehearsalRequest> WantedBy(const Caller& caller,
+                                             const pb::RehearseRequest& request,
+                                             const std::vector<jobs::Search>& searches) {
   if (request.sample() > kLargestSample) {
     return InvalidArgument("--sample " + std::to_string(request.sample()) + ": expected at most " +
                            std::to_string(kLargestSample));
   }
+  // The node has no Security plugin, so a search can read any document.
+  const bool compare = request.compare() && caller.role == Role::kAdmin;
+  if (!compare && (!searches.empty() || !request.waive_reason().empty()))
+    return PermissionDenied("comparing searches requires the admin role");
+  std::vector<std::string> targets = {"top_queries-*"};
+  for (const jobs::Search& search : searches) {
+    std::istringstream names(search.target);
+    for (std::string name; std::getline(names, name, ',');) targets.push_back(name);
+  }
+  std::ranges::sort(targets);
+  targets.erase(std::ranges::unique(targets).begin(), targets.end());
   return rollout::RehearsalRequest{.to_version = request.to_version(),
                                    .image = request.image(),
                                    .host = request.host(),
                                    .indices = {request.indices().begin(), request.indices().end()},
                                    .sample = request.sample() == 0 ? kSample : request.sample(),
-                                   .all_indices = request.all_indices()};
+                                   .all_indices = request.all_indices(),
+                                   .compare = compare,
+                                   .targets = targets};
 }
 
-// The named one, or the newest whole one.
+// The named one, or the newest whole one. It has no name if there is none.
 StatusOr<rollout::SnapshotView> ChooseSnapshot(ClusterAtHand& cluster, const std::string& name) {
   if (!name.empty()) return FindSnapshot(cluster, name);
+  DROVER_ASSIGN_OR_RETURN(const auto own, cluster.api->GetRepository(cluster.repository()));
+  if (!own.exists) return rollout::SnapshotView();
   DROVER_ASSIGN_OR_RETURN(const auto all,
                           opensearch::ListAllSnapshots(*cluster.api, cluster.repository()));
   const rollout::SnapshotView* newest = nullptr;
@@ -41,46 +75,94 @@ StatusOr<rollout::SnapshotView> ChooseSnapshot(ClusterAtHand& cluster, const std
     if (!rollout::IsWhole(snapshot)) continue;
     if (newest == nullptr || snapshot.ended_at >= newest->ended_at) newest = &snapshot;
   }
-  if (newest != nullptr) return *newest;
-  return FailedPrecondition(
-      "repository " + cluster.repository() +
-      " has no successful snapshot to rehearse with; take one first: drover snapshot create " +
-      cluster.spec.name);
+  return newest != nullptr ? *newest : rollout::SnapshotView();
 }
 
 // Of the cluster, before anything of a rehearsal is decided.
 struct AtHand {
   rollout::ClusterSpec spec;
-  rollout::RepositoryView repository;
-  rollout::SnapshotView snapshot;
   rollout::World world;
+  bool on_copy = false;
+  rollout::RepositoryView repository;
+  rollout::SnapshotView snapshot;  // without a name if there is none
 };
 
 StatusOr<AtHand> Look(const jobs::Parts& parts, const pb::RehearseRequest& request) {
-  DROVER_ASSIGN_OR_RETURN(ClusterAtHand cluster, OpenCluster(parts, request.cluster()));
   AtHand at;
-  at.spec = cluster.spec;
-  DROVER_ASSIGN_OR_RETURN(const auto own, cluster.api->GetRepository(cluster.repository()));
-  if (!own.exists) {
-    return FailedPrecondition("cluster " + at.spec.name + " has no repository " +
-                              cluster.repository() +
-                              " yet; take a snapshot first: drover snapshot "
-                              "create " +
-                              at.spec.name);
-  }
-  DROVER_ASSIGN_OR_RETURN(at.snapshot, ChooseSnapshot(cluster, request.snapshot()));
-  // It may be the one that an upgrade has for itself.
-  DROVER_ASSIGN_OR_RETURN(at.repository, cluster.api->GetRepository(at.snapshot.repository));
+  DROVER_ASSIGN_OR_RETURN(const auto record, parts.clusters->GetCluster(request.cluster()));
+  DROVER_ASSIGN_OR_RETURN(at.spec, parts.parse_cluster_file(record.file, request.cluster()));
   DROVER_ASSIGN_OR_RETURN(at.world, parts.coordinator->Observe(request.cluster()));
   if (!at.world.cluster_error.empty()) return Unavailable(at.world.cluster_error);
+  const bool may_copy = request.compare() && request.snapshot().empty();
+  at.on_copy = may_copy && rollout::CanRehearseOnCopy(at.spec, at.world);
+  if (at.on_copy) return at;
+  StatusOr<ClusterAtHand> cluster = OpenCluster(parts, request.cluster());
+  if (!cluster.ok() && may_copy && !at.spec.service && at.world.cluster.nodes.size() == 1)
+    return Annotate(cluster.status(), "only a newer drover-agent can rehearse without a snapshot");
+  DROVER_RETURN_IF_ERROR(cluster.status());
+  DROVER_ASSIGN_OR_RETURN(at.snapshot, ChooseSnapshot(*cluster, request.snapshot()));
+  if (at.snapshot.name.empty()) {
+    if (request.compare()) return at;
+    return FailedPrecondition(
+        "repository " + cluster->repository() +
+        " has no successful snapshot to rehearse with; take one first: drover snapshot create " +
+        at.spec.name);
+  }
+  // It may be the one that an upgrade has for itself.
+  DROVER_ASSIGN_OR_RETURN(at.repository, cluster->api->GetRepository(at.snapshot.repository));
   return at;
 }
+
+// Follows a snapshot to its end, and then is the rehearsal.
+class SnapshotThenRehearsal final : public jobs::Source<pb::RehearseResponse> {
+ public:
+  using Lock = std::unique_ptr<driver::ClusterLock>;
+  using Rehearsal = std::unique_ptr<jobs::Source<pb::RehearseResponse>>;
+
+  SnapshotThenRehearsal(std::string name,
+                        std::unique_ptr<jobs::Source<pb::CreateSnapshotResponse>> snapshot,
+                        Lock lock, std::function<StatusOr<Rehearsal>(Lock&)> then)
+      : name_(std::move(name)),
+        snapshot_(std::move(snapshot)),
+        lock_(std::move(lock)),
+        then_(std::move(then)) {}
+
+  jobs::Found Find(pb::RehearseResponse* message) override {
+    if (rehearsal_ != nullptr) return rehearsal_->Find(message);
+    pb::CreateSnapshotResponse progress;
+    jobs::Found found = snapshot_->Find(&progress);
+    if (found.what == jobs::Found::What::kMessage) {
+      message->set_text("taking snapshot " + name_ + ", which stays in the repository");
+      if (std::exchange(has_told_, true)) message->set_detail(true);
+    }
+    if (found.what != jobs::Found::What::kEnd || !found.status.ok()) return found;
+    StatusOr<Rehearsal> next = then_(lock_);
+    if (!next.ok()) return jobs::Found::End(jobs::RehearsalRefusal(next.status(), ""));
+    rehearsal_ = *std::move(next);
+    return rehearsal_->Find(message);
+  }
+
+  void Close() override {
+    if (rehearsal_ != nullptr) rehearsal_->Close();
+    lock_.reset();
+  }
+
+ private:
+  const std::string name_;
+  const std::unique_ptr<jobs::Source<pb::CreateSnapshotResponse>> snapshot_;
+  Lock lock_;
+  const std::function<StatusOr<Rehearsal>(Lock&)> then_;
+  Rehearsal rehearsal_;
+  bool has_told_ = false;
+};
 
 // What the host's policy says.
 Status AskHost(fleet::Agents& agents, const rollout::RehearsalPlan& plan) {
   fleet::ProjectQuestion question;
   question.images = {plan.image};
   question.verbs = {"Rehearse"};
+  // Compose's dry run defines the container.
+  if (plan.IsOnCopy()) question.verbs.emplace_back("UpService");
   DROVER_ASSIGN_OR_RETURN(
       const rollout::ProjectView project,
       driver::AwaitAgent<rollout::ProjectView>(2 * kInspectTimeout, [&](auto done) {
@@ -104,44 +186,58 @@ rollout::Record EventOf(const std::string& kind, const std::string& text, const 
 
 }  // namespace
 
-StatusOr<rollout::RehearsalPlan> RehearsalService::Plan(const std::string& id,
-                                                        const pb::RehearseRequest& request,
-                                                        std::optional<grpc::Status>* refusal) {
-  DROVER_ASSIGN_OR_RETURN(const rollout::RehearsalRequest wanted, WantedBy(request));
-  const auto at = Look(parts_, request);
-  if (at.status().code() == StatusCode::kFailedPrecondition) {
-    *refusal = jobs::RehearsalRefusal(at.status(), "");
-  }
-  if (!at.ok()) return at.status();
-  auto plan = rollout::PlanRehearsal(id, wanted, at->spec, at->snapshot, at->repository, at->world);
-  const Status allowed = plan.ok() ? AskHost(*parts_.agents, *plan) : plan.status();
-  if (allowed.ok()) return plan;
-  *refusal = jobs::RehearsalRefusal(allowed, plan.ok() ? plan->host : request.host());
-  return allowed;
+RehearsalService::Made RehearsalService::SnapshotFirst(const Caller& caller,
+                                                       pb::RehearseRequest request, Lock& lock,
+                                                       const std::shared_ptr<Stream>& stream) {
+  DROVER_ASSIGN_OR_RETURN(ClusterAtHand cluster, OpenCluster(parts_, request.cluster()));
+  request.set_snapshot("drover-" + NameByTime(parts_.clock->Now()));
+  DROVER_ASSIGN_OR_RETURN(auto snapshot, BeginSnapshot(desk_, parts_, std::move(cluster),
+                                                       request.snapshot(), limits_.poll, stream));
+  // The stream holds this source.
+  return std::make_unique<SnapshotThenRehearsal>(
+      request.snapshot(), std::move(snapshot), std::move(lock),
+      [this, caller, request, weak = std::weak_ptr(stream)](Lock& held) {
+        return Plan(caller, request, held, weak.lock());
+      });
 }
 
-RehearsalService::Made RehearsalService::Begin(const Caller& caller,
-                                               const pb::RehearseRequest& request,
-                                               const std::shared_ptr<Stream>& stream) {
-  auto hold = parts_.coordinator->LockCluster(request.cluster(), "a rehearsal");
-  if (!hold.ok()) {
-    stream->Stop(jobs::ClusterBusy(hold.status()));
-    return hold.status();
-  }
+RehearsalService::Made RehearsalService::Plan(const Caller& caller,
+                                              const pb::RehearseRequest& request, Lock& lock,
+                                              const std::shared_ptr<Stream>& stream) {
   const std::string id = crypto::RandomHex(4);
-  std::optional<grpc::Status> refusal;
-  const StatusOr<rollout::RehearsalPlan> planned = Plan(id, request, &refusal);
-  if (!planned.ok()) {
-    hold->reset();  // who is told may ask again at once
-    if (refusal) stream->Stop(*refusal);
-    return planned.status();
-  }
-  const rollout::RehearsalPlan& plan = *planned;
-  parts_.coordinator->Append(EventOf("rehearsal.begin",
-                                     caller.name + " rehearses " + plan.version + " for cluster " +
-                                         plan.cluster + " on host " + plan.host +
-                                         " with snapshot " + plan.snapshot.name,
-                                     caller.name, plan));
+  DROVER_ASSIGN_OR_RETURN(std::vector<jobs::Search> searches, GivenSearches(request));
+  DROVER_ASSIGN_OR_RETURN(const auto wanted, WantedBy(caller, request, searches));
+  const auto refuse = [&](const Status& status, const std::string& host) {
+    lock.reset();  // who is told may ask again at once
+    stream->Stop(jobs::RehearsalRefusal(status, host));
+    return status;
+  };
+  const StatusOr<AtHand> at = Look(parts_, request);
+  if (at.status().code() == StatusCode::kFailedPrecondition) return refuse(at.status(), "");
+  if (!at.ok()) return at.status();
+  if (!at->on_copy && at->snapshot.name.empty())
+    return SnapshotFirst(caller, request, lock, stream);
+  auto planned = at->on_copy ? rollout::PlanRehearsalOnCopy(wanted, at->spec, at->world)
+                             : rollout::PlanRehearsal(id, wanted, at->spec, at->snapshot,
+                                                      at->repository, at->world);
+  if (!planned.ok()) return refuse(planned.status(), request.host());
+  rollout::RehearsalPlan& plan = *planned;
+  if (request.compare() && !wanted.compare)
+    plan.left_out.emplace_back("No search or write was compared: that requires the admin role.");
+  if (const Status allowed = AskHost(*parts_.agents, plan); !allowed.ok())
+    return refuse(allowed, plan.host);
+  // The copy then has less of the translog to replay.
+  if (const auto api = parts_.cluster_api(at->spec); api.ok() && plan.IsOnCopy())
+    (*api)->Flush().IgnoreError();
+  rollout::Record begin = EventOf(
+      "rehearsal.begin",
+      caller.name + " rehearses " + plan.version + " for cluster " + plan.cluster + " on host " +
+          plan.host +
+          (plan.IsOnCopy() ? " on a copy of the data" : " with snapshot " + plan.snapshot.name),
+      caller.name, plan);
+  if (!request.waive_reason().empty())
+    begin.text += ", and waives its result: " + request.waive_reason();
+  parts_.coordinator->Append(begin);
   const auto ended = [this, by = caller.name, plan](bool passed) {
     parts_.coordinator->Append(EventOf("rehearsal.end",
                                        "the rehearsal of " + plan.version + " for cluster " +
@@ -155,8 +251,25 @@ RehearsalService::Made RehearsalService::Begin(const Caller& caller,
   };
   return std::make_unique<jobs::RehearsalRun>(
       std::move(host), std::move(node),
-      jobs::RehearsalRun::Order{.plan = plan, .keep = request.keep(), .ended = ended},
-      std::move(*hold), limits_, later);
+      jobs::RehearsalRun::Order{.plan = plan,
+                                .keep = request.keep(),
+                                .ended = ended,
+                                .wants_comparison = request.compare(),
+                                .full_copy = request.full_copy(),
+                                .searches = std::move(searches),
+                                .now = parts_.clock->Now()},
+      std::move(lock), limits_, later);
+}
+
+RehearsalService::Made RehearsalService::Begin(const Caller& caller,
+                                               const pb::RehearseRequest& request,
+                                               const std::shared_ptr<Stream>& stream) {
+  auto lock = parts_.coordinator->LockCluster(request.cluster(), "a rehearsal");
+  if (!lock.ok()) {
+    stream->Stop(jobs::ClusterBusy(lock.status()));
+    return lock.status();
+  }
+  return Plan(caller, request, *lock, stream);
 }
 
 Handler RehearsalService::Rehearse() {

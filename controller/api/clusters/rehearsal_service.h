@@ -1,7 +1,7 @@
 #ifndef DROVER_CONTROLLER_API_CLUSTERS_REHEARSAL_SERVICE_H_
 #define DROVER_CONTROLLER_API_CLUSTERS_REHEARSAL_SERVICE_H_
 
-#include <optional>
+#include <memory>
 
 #include "controller/api/server/service.h"
 #include "controller/api/server/stream.h"
@@ -23,12 +23,16 @@ class RehearsalService final : public Service {
  private:
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::RehearseResponse>>>;
 
-  // Looks at everything and refuses what cannot be rehearsed; nothing is started by it.
-  // `refusal` is set where the caller is to be told more than the status.
-  StatusOr<rollout::RehearsalPlan> Plan(const std::string& id, const pb::RehearseRequest& request,
-                                        std::optional<grpc::Status>* refusal);
+  using Lock = std::unique_ptr<driver::ClusterLock>;
+
   Made Begin(const Caller& caller, const pb::RehearseRequest& request,
              const std::shared_ptr<Stream>& stream);
+  // Looks at everything, and refuses what cannot be rehearsed. The result may first take a
+  // snapshot.
+  Made Plan(const Caller& caller, const pb::RehearseRequest& request, Lock& lock,
+            const std::shared_ptr<Stream>& stream);
+  Made SnapshotFirst(const Caller& caller, pb::RehearseRequest request, Lock& lock,
+                     const std::shared_ptr<Stream>& stream);
 
   Desk& desk_;
   const jobs::Parts& parts_;

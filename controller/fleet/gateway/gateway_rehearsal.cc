@@ -3,6 +3,7 @@
 
 #include "controller/fleet/convert.h"
 #include "controller/fleet/gateway/gateway.h"
+#include "controller/model/node_files.h"
 
 namespace drover::fleet {
 namespace {
@@ -37,6 +38,7 @@ RehearsalView RehearsalFromProto(const pb::Rehearsal& rehearsal, const std::stri
   view.exit_code = rehearsal.exit_code();
   view.oom_killed = rehearsal.oom_killed();
   view.log.assign(rehearsal.log().begin(), rehearsal.log().end());
+  view.full_copy_bytes = rehearsal.full_copy_bytes();
   if (rehearsal.has_error()) view.error = ErrorOf(rehearsal.error(), host);
   return view;
 }
@@ -69,6 +71,18 @@ void Gateway::StartRehearsal(const std::string& host, const std::string& id,
   start.set_memory_bytes(order.memory_bytes);
   start.set_port(static_cast<uint32_t>(order.port));
   *start.mutable_lease() = ToDuration(order.lease);
+  start.set_current(order.current);
+  start.set_round(order.round);
+  if (order.copy) {
+    pb::RehearsalCopy& copy = *start.mutable_copy();
+    for (const std::string& path : order.copy->data_paths) copy.add_data_paths(path);
+    for (const char* files : rollout::kWriteOnceFiles) copy.add_write_once(files);
+    copy.add_omitted(rollout::kSnapshotCache);
+    copy.set_java_options_variable(rollout::kJavaOptionsVariable);
+    copy.set_max_used_percent(order.copy->max_used_percent);
+    copy.set_min_free_bytes(order.copy->min_free_bytes);
+    copy.set_full_copy(order.copy->full_copy);
+  }
   AskRehearsal(host, std::move(step), std::move(done));
 }
 

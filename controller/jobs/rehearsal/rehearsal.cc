@@ -1,12 +1,17 @@
 #include "controller/jobs/rehearsal/rehearsal.h"
 
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <set>
 #include <tuple>
 
+#include "common/base/capabilities.h"
 #include "common/base/quoting.h"
+#include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/model/version.h"
+#include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/paths.h"
 #include "controller/rollout/planning/snapshots/restore.h"
@@ -24,6 +29,7 @@ constexpr uint64_t kImageDisk = 3072 * kMiB;
 constexpr char kHome[] = "/usr/share/opensearch";
 // Its settings are the cluster's: among them those that a single node refuses.
 constexpr char kConfigFile[] = "/usr/share/opensearch/config/opensearch.yml";
+constexpr char kWithoutSecurity[] = "the node runs without the security plugin";
 
 // Where a path lies on the way to, or is, another.
 bool LiesBelow(const std::string& folder, const std::string& path) {
@@ -52,18 +58,15 @@ Status CheckSnapshot(const SnapshotView& snapshot, const Version& to) {
   return OkStatus();
 }
 
+// "logs" of "logs-2024.01.01-1".
+std::string FamilyOf(const std::string& name) {
+  return name.substr(0, name.find_last_not_of("0123456789-._") + 1);
+}
+
 // What indexes of one kind have in common: the version that made them, and for hidden ones the
 // beginning of the name (".ism-managed-index-history-2024.01.01-1" and the next day's).
 std::string KindOf(const std::string& name, const std::string& created) {
-  if (name[0] != '.') return created;
-  std::string family = name;
-  while (!family.empty()) {
-    const char last = family.back();
-    const bool digit = last >= '0' && last <= '9';
-    if (!digit && last != '-' && last != '.' && last != '_') break;
-    family.pop_back();
-  }
-  return created + " " + family;
+  return name[0] == '.' ? created + " " + FamilyOf(name) : created;
 }
 
 RehearsedIndex Described(const std::string& name, const ClusterObservation& cluster) {
@@ -78,8 +81,11 @@ RehearsedIndex Described(const std::string& name, const ClusterObservation& clus
   return index;
 }
 
-// The smallest with documents come first in each kind.
-std::vector<RehearsedIndex> Sampled(std::vector<RehearsedIndex> all, size_t count) {
+// The smallest with documents come first in each kind. A comparison also gets those that its
+// searches name, and one of each family of names while that stays small.
+std::vector<RehearsedIndex> Sampled(std::vector<RehearsedIndex> all,
+                                    const RehearsalRequest& request) {
+  constexpr uint64_t kFamilyBytes = 2048 * kMiB;
   std::sort(all.begin(), all.end(), [](const RehearsedIndex& a, const RehearsedIndex& b) {
     const auto key = [](const RehearsedIndex& index) {
       return std::make_tuple(index.documents.value_or(0) == 0, index.bytes, index.name);
@@ -87,8 +93,20 @@ std::vector<RehearsedIndex> Sampled(std::vector<RehearsedIndex> all, size_t coun
     return key(a) < key(b);
   });
   std::map<std::string, size_t> taken;
+  std::map<std::string, size_t> by_target;
+  std::set<std::string> families;
+  uint64_t family_bytes = 0;
   std::erase_if(all, [&](const RehearsedIndex& index) {
-    return ++taken[KindOf(index.name, index.created_version)] > count;
+    bool wanted = ++taken[KindOf(index.name, index.created_version)] <= request.sample;
+    if (!request.compare) return !wanted;
+    for (const std::string& target : request.targets) {
+      if (::fnmatch(target.c_str(), index.name.c_str(), FNM_PERIOD) == 0)
+        wanted = ++by_target[target] <= request.sample || wanted;
+    }
+    const bool is_first =
+        families.insert(index.created_version + " " + FamilyOf(index.name)).second;
+    if (is_first && !wanted) family_bytes += index.bytes;
+    return !wanted && !(is_first && family_bytes <= kFamilyBytes);
   });
   std::sort(all.begin(), all.end(),
             [](const RehearsedIndex& a, const RehearsedIndex& b) { return a.name < b.name; });
@@ -107,13 +125,13 @@ Status ChooseIndices(const RehearsalRequest& request, const ClusterObservation& 
   std::vector<RehearsedIndex> wanted;
   for (const std::string& name : request.indices.empty() ? held : request.indices) {
     if (NeedsAdmin(name)) {
-      plan->left_alone.push_back({name, "the node runs without the security plugin"});
+      plan->left_alone.push_back({name, kWithoutSecurity});
     } else {
       wanted.push_back(Described(name, cluster));
     }
   }
   const bool all = request.all_indices || !request.indices.empty();
-  plan->indices = all ? std::move(wanted) : Sampled(std::move(wanted), request.sample);
+  plan->indices = all ? std::move(wanted) : Sampled(std::move(wanted), request);
   return OkStatus();
 }
 
@@ -159,15 +177,17 @@ std::string LacksRoom(const HostView& host, uint64_t disk) {
 }
 
 // Why the member's container cannot be the template; empty where it can.
-std::string Obstacle(const Match& match, const RepositoryView& repository, uint64_t disk) {
+std::string Obstacle(const Match& match, const RehearsalPlan& plan) {
   if (match.node == nullptr || match.service == nullptr || !match.service->container) {
     return Place(*match.spec) + ": " +
            (match.problem.empty() ? "it has no container" : match.problem);
   }
   if (match.host->cordoned) return match.host->name + " is cordoned";
-  if (const Status shared = CheckRepository(repository, match); !shared.ok())
+  // The agent fits a copy into the host by itself.
+  if (plan.snapshot.name.empty()) return "";
+  if (const Status shared = CheckRepository(plan.repository, match); !shared.ok())
     return Message(shared);
-  return LacksRoom(*match.host, disk);
+  return LacksRoom(*match.host, DiskNeeded(plan));
 }
 
 StatusOr<Match> ChooseMember(const RehearsalRequest& request, const ClusterSpec& spec,
@@ -183,7 +203,7 @@ StatusOr<Match> ChooseMember(const RehearsalRequest& request, const ClusterSpec&
       away.push_back(match.spec->host);
       continue;
     }
-    const std::string obstacle = Obstacle(match, plan.repository, DiskNeeded(plan));
+    const std::string obstacle = Obstacle(match, plan);
     if (obstacle.empty()) {
       good.push_back(match);
     } else {
@@ -211,18 +231,87 @@ StatusOr<Match> ChooseMember(const RehearsalRequest& request, const ClusterSpec&
   });
 }
 
+// The official entrypoint ignores an empty variable, and fails if two give one setting.
+std::map<std::string, std::string> CommonVariables(const NodeView& node) {
+  const bool has_security = node.plugins && node.plugins->contains("opensearch-security");
+  return {// Every free byte may be used: nobody else's indexes are on it.
+          {"cluster.routing.allocation.disk.threshold_enabled", "false"},
+          {"plugins.security.disabled", has_security ? "true" : ""},
+          {"DISABLE_SECURITY_PLUGIN", has_security ? "false" : "true"},
+          {"DISABLE_INSTALL_DEMO_CONFIG", "true"},
+          {"DISABLE_PERFORMANCE_ANALYZER_AGENT_CLI", "true"}};
+}
+
+bool HasCopyingAgent(const HostView* host) {
+  return host != nullptr && host->capabilities.contains(capability::kRehearsalCopy);
+}
+
+StatusOr<Version> TargetOf(const RehearsalRequest& request) {
+  if (const std::optional<Version> to = ParseVersion(request.to_version)) return *to;
+  return InvalidArgument("--to '" + request.to_version +
+                         "' is not a version: expected three numbers such as 3.8.0");
+}
+
+// `plan` has its version.
+Status PlaceOn(const Match& match, const RehearsalRequest& request, RehearsalPlan* plan) {
+  plan->host = match.spec->host;
+  plan->project = match.spec->project;
+  plan->service = match.spec->service;
+  if (request.compare && HasCopyingAgent(match.host)) {
+    plan->current_version = match.node->version;
+  } else if (request.compare) {
+    plan->left_out.push_back("No search or write was compared: upgrade drover-agent on " +
+                             plan->host + ".");
+  }
+  plan->image = FillVersion(request.image, plan->version);
+  if (!plan->image.empty()) return OkStatus();
+  if (KindOfTag(match.service->image, match.node->version) == TagKind::kOther) {
+    return InvalidArgument("the image of " + match.Name() + " is " + match.service->image +
+                           ", whose tag is not its version (" + match.node->version +
+                           "): specify the image for " + plan->version + " with --image");
+  }
+  plan->image = WithTag(match.service->image, plan->version);
+  return OkStatus();
+}
+
+// Empty if it should open.
+std::string WhyNotInCopy(const IndexView& index, const ClusterObservation& cluster) {
+  if (NeedsAdmin(index.name)) return kWithoutSecurity;
+  if (!index.open) return "it is closed";
+  const auto store = index.settings.find("index.store.type");
+  if (store != index.settings.end() && store->second == "remote_snapshot")
+    return "the copy cannot reach its repository";
+  const bool is_red = std::ranges::any_of(cluster.shards, [&index](const ShardView& shard) {
+    return shard.primary && shard.state != ShardState::kStarted && shard.index == index.name;
+  });
+  return is_red ? "a primary shard is not started" : "";
+}
+
+Status ChooseCopiedIndices(const RehearsalRequest& request, const ClusterObservation& cluster,
+                           RehearsalPlan* plan) {
+  std::set<std::string> unknown(request.indices.begin(), request.indices.end());
+  for (const IndexView& index : cluster.indices) {
+    if (unknown.erase(index.name) == 0 && !request.indices.empty()) continue;
+    if (const std::string why = WhyNotInCopy(index, cluster); !why.empty()) {
+      plan->left_alone.push_back({index.name, why});
+    } else {
+      plan->indices.push_back({index.name, index.created_version, index.docs});
+    }
+  }
+  std::ranges::sort(plan->indices, {}, &RehearsedIndex::name);
+  if (unknown.empty()) return OkStatus();
+  return InvalidArgument("cluster " + plan->cluster + " has no index '" + *unknown.begin() +
+                         "': drover index ls " + plan->cluster);
+}
+
 void DescribeNode(const std::string& id, const Match& match, const Version& to,
                   RehearsalPlan* plan) {
   const std::string name = "drover-rehearsal-" + id;
   plan->environment = {{"discovery.type", "single-node"},
                        {"cluster.name", name},
                        {"node.name", name},
-                       // Every free byte may be used: nobody else's indexes are on it.
-                       {"cluster.routing.allocation.disk.threshold_enabled", "false"},
-                       {"DISABLE_SECURITY_PLUGIN", "true"},
-                       {"DISABLE_INSTALL_DEMO_CONFIG", "true"},
-                       {"DISABLE_PERFORMANCE_ANALYZER_AGENT_CLI", "true"},
                        {"OPENSEARCH_JAVA_OPTS", kJavaOptions}};
+  plan->environment.merge(CommonVariables(*match.node));
   // It is no client of other clusters, whatever the snapshot's settings say.
   if (to.major >= 2) plan->environment["node.roles"] = "cluster_manager,data,ingest";
   std::string repo_paths;
@@ -244,33 +333,56 @@ void DescribeNode(const std::string& id, const Match& match, const Version& to,
 StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequest& request,
                                       const ClusterSpec& spec, const SnapshotView& snapshot,
                                       const RepositoryView& repository, const World& world) {
-  const std::optional<Version> to = ParseVersion(request.to_version);
-  if (!to) {
-    return InvalidArgument("--to '" + request.to_version +
-                           "' is not a version: expected three numbers such as 3.8.0");
-  }
+  DROVER_ASSIGN_OR_RETURN(const Version to, TargetOf(request));
   if (!world.cluster_error.empty()) return Unavailable(world.cluster_error);
-  DROVER_RETURN_IF_ERROR(CheckSnapshot(snapshot, *to));
+  DROVER_RETURN_IF_ERROR(CheckSnapshot(snapshot, to));
   RehearsalPlan plan;
   plan.cluster = spec.name;
-  plan.version = to->ToString();
+  plan.version = to.ToString();
   plan.snapshot = snapshot;
   plan.repository = repository;
   DROVER_RETURN_IF_ERROR(ChooseIndices(request, world.cluster, &plan));
   DROVER_ASSIGN_OR_RETURN(const Match match, ChooseMember(request, spec, world, plan));
-  plan.host = match.spec->host;
-  plan.project = match.spec->project;
-  plan.service = match.spec->service;
-  plan.image = request.image;
-  if (plan.image.empty()) {
-    if (KindOfTag(match.service->image, match.node->version) == TagKind::kOther) {
-      return InvalidArgument("the image of " + match.Name() + " is " + match.service->image +
-                             ", whose tag is not its version (" + match.node->version +
-                             "): specify the image for " + plan.version + " with --image");
-    }
-    plan.image = WithTag(match.service->image, plan.version);
+  DROVER_RETURN_IF_ERROR(PlaceOn(match, request, &plan));
+  if (const size_t others = snapshot.indices.size() - plan.indices.size() - plan.left_alone.size();
+      others > 0 && request.indices.empty()) {
+    plan.left_out.push_back("The sample leaves out " + std::to_string(others) +
+                            " of the snapshot's indexes; add --all-indices for them.");
   }
-  DescribeNode(id, match, *to, &plan);
+  DescribeNode(id, match, to, &plan);
+  return plan;
+}
+
+bool CanRehearseOnCopy(const ClusterSpec& spec, const World& world) {
+  return !spec.service && spec.members.size() == 1 && world.cluster.nodes.size() == 1 &&
+         HasCopyingAgent(world.Host(spec.members.front().host));
+}
+
+StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const RehearsalRequest& request,
+                                            const ClusterSpec& spec, const World& world) {
+  DROVER_ASSIGN_OR_RETURN(const Version to, TargetOf(request));
+  RehearsalPlan plan;
+  plan.cluster = spec.name;
+  plan.version = to.ToString();
+  DROVER_ASSIGN_OR_RETURN(const Match match, ChooseMember(request, spec, world, plan));
+  const Version from = ParseVersion(match.node->version).value_or(to);
+  if (to < from || to.major > from.major + 1) {
+    return FailedPrecondition(
+        to.ToString() + " cannot open the data of " + from.ToString() +
+        (to < from ? ", which is newer" : "; rehearse the next major version first"));
+  }
+  DROVER_RETURN_IF_ERROR(ChooseCopiedIndices(request, world.cluster, &plan));
+  DROVER_RETURN_IF_ERROR(PlaceOn(match, request, &plan));
+  plan.data_paths = DataPaths(*match.service, match.node);
+  plan.left_out_mounts = match.node->repo_paths;
+  if (world.cluster.disk_threshold_enabled)
+    plan.watermark = ParseWatermark(HighWatermarkOf(world.cluster));
+  plan.environment = CommonVariables(*match.node);
+  plan.environment["http.port"] = "9200";
+  for (const std::string prefix : {"network.", "http.", "transport."}) {
+    for (const char* name : {"host", "bind_host", "publish_host"})
+      plan.environment[prefix + name] = "127.0.0.1";
+  }
   return plan;
 }
 
@@ -294,8 +406,8 @@ std::string RehearsalRemedy(const RehearsalPlan& plan, const RehearsedIndex& ind
     return "reindex it before the upgrade: drover index reindex " + plan.cluster + " " +
            ShellArguments({index.name});
   }
-  return "fix the reported problem in the cluster or delete the index, then take a new snapshot "
-         "and rehearse again";
+  return std::string("fix the reported problem in the cluster or delete the index, then ") +
+         (plan.IsOnCopy() ? "" : "take a new snapshot and ") + "rehearse again";
 }
 
 }  // namespace drover::rollout

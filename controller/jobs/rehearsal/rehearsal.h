@@ -1,5 +1,5 @@
-// A rehearsal of an upgrade: a part of a snapshot restored into a throw-away node of the target
-// version, on a host that holds a member (docs/how-to/major-versions.md). Decided from what was
+// A rehearsal of an upgrade: a temporary node of the target version, on a host that holds a member,
+// with a part of a snapshot or a copy of the data (docs/how-to/rehearse.md). Decided from what was
 // seen, before anything starts.
 #ifndef DROVER_CONTROLLER_JOBS_REHEARSAL_REHEARSAL_H_
 #define DROVER_CONTROLLER_JOBS_REHEARSAL_REHEARSAL_H_
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "controller/rollout/planning/health/watermark.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
@@ -22,6 +23,8 @@ struct RehearsalRequest {
   std::vector<std::string> indices = {};  // empty: a sample, or all
   size_t sample = 2;                      // of each kind
   bool all_indices = false;
+  bool compare = false;                   // as far as the agent can
+  std::vector<std::string> targets = {};  // of the given searches: names and patterns
 };
 
 // An index that is to come up.
@@ -45,6 +48,14 @@ struct RehearsalPlan {
   // As in fleet::RehearsalOrder.
   std::vector<std::string> inherited_environment, left_out_mounts;
   uint64_t memory_bytes = 0;
+  std::string current_version = {};        // empty: no searches are compared
+  std::vector<std::string> left_out = {};  // what the comparison lacks, a sentence each
+  // Of a copy, which has no snapshot.
+  std::vector<std::string> data_paths = {};
+  Watermark watermark = {};
+
+  [[nodiscard]] bool IsOnCopy() const { return !data_paths.empty(); }
+  [[nodiscard]] bool Compares() const { return !current_version.empty(); }
 };
 
 // `id` names the node. `snapshot` and `repository` are the cluster's own. INVALID_ARGUMENT for what
@@ -54,6 +65,12 @@ struct RehearsalPlan {
 StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequest& request,
                                       const ClusterSpec& spec, const SnapshotView& snapshot,
                                       const RepositoryView& repository, const World& world);
+
+// Whether the cluster is one node whose agent can copy it.
+bool CanRehearseOnCopy(const ClusterSpec& spec, const World& world);
+// As PlanRehearsal, for such a cluster.
+StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const RehearsalRequest& request,
+                                            const ClusterSpec& spec, const World& world);
 
 // Whether the chosen host allows it, by what its agent says of the image and the verb "Rehearse":
 // PERMISSION_DENIED with its sentences.

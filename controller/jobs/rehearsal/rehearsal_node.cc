@@ -106,28 +106,81 @@ class RestRehearsalNode final : public RehearsalNode {
     return opensearch::LookAtRestore(client_, {rollout::RehearsedName(index)});
   }
 
-  StatusOr<ServedIndex> LookAtIndex(const std::string& index) override {
-    const std::string name = rollout::RehearsedName(index);
+  StatusOr<ServedIndex> LookAtIndex(const std::string& name) override {
     const std::string path = "/" + Escape(name);
     ServedIndex served;
-    DROVER_ASSIGN_OR_RETURN(served.documents, CountDocuments(client_, name));
-    const RestRequest health{
-        .path = "/_cluster/health" + path + "?wait_for_status=green&timeout=5s", .timeout = kQuick};
-    DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(health));
-    // 408: it is not green, and says what it is.
-    DROVER_ASSIGN_OR_RETURN(const json state, SuccessJson(health, answer, 408));
-    served.health = Text(At(state, {"status"}));
-    served.search_failure = Search(path);
-    const RestRequest settings{.path = path + "/_settings?flat_settings=true&expand_wildcards=all",
+    const RestRequest settings{.path = path +
+                                       "/_settings?flat_settings=true&expand_wildcards=all&"
+                                       "ignore_unavailable=true",
                                .timeout = kQuick};
     DROVER_ASSIGN_OR_RETURN(const json found, Ask(settings));
+    if (found.empty()) return served;
+    const RestRequest health{
+        .path = "/_cluster/health" + path + "?wait_for_status=yellow&timeout=5s",
+        .timeout = kQuick};
+    DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(health));
+    // 408: it is red.
+    DROVER_ASSIGN_OR_RETURN(const json state, SuccessJson(health, answer, 408));
+    served.health = Text(At(state, {"status"}));
+    // A search would only time out.
+    if (served.health == "red") return served;
+    DROVER_ASSIGN_OR_RETURN(served.documents, CountDocuments(client_, name));
+    served.search_failure = Search(path);
     for (const auto& [key, value] : At(found, {name.c_str(), "settings"}).items()) {
       if (key.starts_with(kArchived)) served.archived.push_back(key.substr(sizeof(kArchived) - 1));
     }
     return served;
   }
 
+  StatusOr<bool> HasRecovered() override {
+    if (!is_quiet_) {
+      // This fails until the node has read its cluster state.
+      DROVER_RETURN_IF_ERROR(Disable("cluster.routing.allocation.disk.threshold_enabled"));
+      // Only a node with the plugin knows it.
+      Disable("plugins.index_state_management.enabled").IgnoreError();
+      is_quiet_ = true;
+    }
+    const RestRequest request{
+        .path =
+            "/_cluster/health?wait_for_events=languid&wait_for_no_initializing_shards=true"
+            "&timeout=5s",
+        .timeout = kLongest};
+    DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
+    DROVER_ASSIGN_OR_RETURN(const json health, SuccessJson(request, answer, 408));
+    const bool is_idle = answer.status != 408 &&
+                         Integer(At(health, {"initializing_shards"})) == 0 &&
+                         Integer(At(health, {"number_of_in_flight_fetch"})) == 0;
+    // For a moment, it is red and idle between the search for a shard's files and its start.
+    const bool was_idle = std::exchange(was_idle_, is_idle);
+    if (!is_idle || (Text(At(health, {"status"})) == "red" && !was_idle)) return false;
+    is_quiet_ = was_idle_ = false;  // for the next node
+    return true;
+  }
+
+  StatusOr<bool> Settle() override {
+    const RestRequest stats{
+        .path = "/_stats/merge?expand_wildcards=open,hidden&filter_path=_all.primaries.merges",
+        .timeout = kLongest};
+    DROVER_ASSIGN_OR_RETURN(const json before, Ask(stats));
+    for (const std::string path : {"/_refresh", "/_flush", "/_refresh"}) {
+      const RestRequest request{
+          .method = "POST", .path = path + "?expand_wildcards=open,hidden", .timeout = kLongest};
+      DROVER_RETURN_IF_ERROR(client_.Call(request).status());
+    }
+    DROVER_ASSIGN_OR_RETURN(const json after, Ask(stats));
+    return before == after && Integer(At(after, {"_all", "primaries", "merges", "current"})) == 0;
+  }
+
  private:
+  Status Disable(const std::string& setting) {
+    const StatusOr<json> answer = Ask({.method = "PUT",
+                                       .path = "/_cluster/settings",
+                                       .body = Dump({{"transient", {{setting, false}}}}),
+                                       .timeout = kQuick});
+    // An archived setting or a block refuses it for good, which does no harm.
+    return answer.status().code() == StatusCode::kFailedPrecondition ? OkStatus() : answer.status();
+  }
+
   StatusOr<json> Ask(const RestRequest& request) {
     DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
     return SuccessJson(request, answer);
@@ -135,7 +188,7 @@ class RestRehearsalNode final : public RehearsalNode {
 
   std::string Search(const std::string& path) {
     const RestRequest request{.method = "POST",
-                              .path = path + "/_search?size=1",
+                              .path = path + "/_search?size=1&filter_path=_shards",
                               .body = R"({"query":{"match_all":{}}})",
                               .timeout = kLongest};
     const StatusOr<json> answer = Ask(request);
@@ -148,6 +201,7 @@ class RestRehearsalNode final : public RehearsalNode {
   }
 
   RestClient client_;
+  bool is_quiet_ = false, was_idle_ = false;
 };
 
 }  // namespace

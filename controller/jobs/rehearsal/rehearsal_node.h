@@ -14,7 +14,7 @@ namespace drover::opensearch {
 
 // An index that was restored, as the node serves it.
 struct ServedIndex {
-  std::string health;
+  std::string health;  // empty if the node has no such index
   uint64_t documents = 0;
   std::string search_failure;         // of a search over all of it; empty where it succeeds
   std::vector<std::string> archived;  // settings that the node's version does not know
@@ -40,7 +40,13 @@ class RehearsalNode {
   virtual Status BeginRestore(const std::string& repository, const std::string& snapshot,
                               const std::string& index) = 0;
   virtual StatusOr<RestoreProgress> LookAtRestore(const std::string& index) = 0;
-  virtual StatusOr<ServedIndex> LookAtIndex(const std::string& index) = 0;
+  // By its name on the node.
+  virtual StatusOr<ServedIndex> LookAtIndex(const std::string& name) = 0;
+  // Of a node that has started on existing data: whether every shard has started or failed. It
+  // also stops what would change the indexes by itself.
+  virtual StatusOr<bool> HasRecovered() = 0;
+  // Flushes, and says whether no merge runs. The segments then stay as they are.
+  virtual StatusOr<bool> Settle() = 0;
 };
 
 using RehearsalNodeFactory = std::function<std::shared_ptr<RehearsalNode>(

@@ -4,23 +4,29 @@
 #include <utility>
 
 #include "common/base/log.h"
-#include "common/base/quoting.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/proto_time.h"
 #include "controller/jobs/messages.h"
+#include "controller/rollout/planning/paths.h"
 
 namespace drover::jobs {
 namespace {
 
 using fleet::RehearsalView;
 
-// Longer than any one call to the node takes.
 // Longer than the longest call of a rehearsal; what a controller leaves that died in the middle is
 // gone after it.
 constexpr Millis kLease{90'000};
 constexpr int kHttpPort = 9200;
+constexpr Millis kQuietPull{15'000};
 constexpr size_t kLogLines = 12;
 
-fleet::RehearsalOrder OrderOf(const rollout::RehearsalPlan& plan) {
+fleet::RehearsalOrder OrderOf(const rollout::RehearsalPlan& plan, bool full_copy) {
+  std::optional<fleet::RehearsalCopy> copy;
+  if (plan.IsOnCopy()) {
+    copy = {plan.data_paths, plan.watermark.used_percent,
+            static_cast<uint64_t>(plan.watermark.free_bytes), full_copy};
+  }
   return {.project = plan.project,
           .service = plan.service,
           .image = plan.image,
@@ -29,7 +35,8 @@ fleet::RehearsalOrder OrderOf(const rollout::RehearsalPlan& plan) {
           .left_out_mounts = plan.left_out_mounts,
           .memory_bytes = plan.memory_bytes,
           .port = kHttpPort,
-          .lease = kLease};
+          .lease = kLease,
+          .copy = copy};
 }
 
 std::string Number(size_t count) {
@@ -45,6 +52,8 @@ void Describe(const rollout::RehearsalPlan& plan, const std::string& container,
   place->set_snapshot(plan.snapshot.name);
   place->set_snapshot_version(plan.snapshot.version);
   place->set_indices(static_cast<uint32_t>(plan.indices.size()));
+  if (plan.IsOnCopy()) place->set_copy(true);
+  if (plan.Compares()) place->set_current_version(plan.current_version);
   for (const rollout::LeftIndex& left : plan.left_alone) {
     pb::LeftIndex* out = place->add_left_alone();
     out->set_name(left.name);
@@ -52,12 +61,26 @@ void Describe(const rollout::RehearsalPlan& plan, const std::string& container,
   }
 }
 
+// A file of searches that shows nothing must not pass.
+bool Passes(const pb::RehearsalComparison& comparison) {
+  bool has_given = false, has_compared_given = false;
+  for (const auto* requests : {&comparison.searches(), &comparison.writes()}) {
+    for (const pb::ComparedRequest& one : *requests) {
+      if (one.result() == pb::COMPARISON_RESULT_DIFFERENT) return false;
+      if (one.source() != pb::SEARCH_SOURCE_GIVEN) continue;
+      has_given = true;
+      has_compared_given = has_compared_given || one.result() == pb::COMPARISON_RESULT_SAME;
+    }
+  }
+  return !has_given || has_compared_given;
+}
+
+}  // namespace
+
 bool IsPassing(const Status& status) {
   return status.code() == StatusCode::kUnavailable ||
          status.code() == StatusCode::kDeadlineExceeded;
 }
-
-}  // namespace
 
 grpc::Status RehearsalRefusal(const Status& status, const std::string& host) {
   driver::Refusal refusal;
@@ -81,7 +104,22 @@ RehearsalRun::RehearsalRun(std::shared_ptr<RehearsalHost> host,
       order_(std::move(order)),
       hold_(std::move(hold)),
       limits_(limits),
-      later_(std::move(later)) {}
+      later_(std::move(later)),
+      comparison_(*host_, order_.searches, order_.now),
+      round_(order_.plan.Compares() ? Round::kCurrent : Round::kTarget) {}
+
+Found RehearsalRun::Tell(const std::string& text, pb::RehearseResponse* message) const {
+  message->set_text(text);
+  if (order_.plan.Compares() || order_.plan.IsOnCopy()) message->set_detail(true);
+  return Found::Message();
+}
+
+Found RehearsalRun::TellDone(const std::string& text, pb::RehearseResponse* message) {
+  const Ticks::time_point began = std::exchange(step_began_, Ticks::now());
+  *message->mutable_took() = ToDuration(std::chrono::duration_cast<Millis>(step_began_ - began));
+  message->set_text(text);
+  return Found::Message();
+}
 
 Found RehearsalRun::Wait() {
   next_look_ = Ticks::now() + limits_.poll;
@@ -108,6 +146,8 @@ Found RehearsalRun::Do(pb::RehearseResponse* message) {
       return Prepare(message);
     case Step::kBoot:
       return Boot(message);
+    case Step::kRecover:
+      return Recover(message);
     case Step::kRepository:
       return Repository(message);
     case Step::kGlobalState:
@@ -116,6 +156,10 @@ Found RehearsalRun::Do(pb::RehearseResponse* message) {
       return Restore(message);
     case Step::kWatch:
       return Watch(message);
+    case Step::kSettle:
+      return Settle(message);
+    case Step::kSearch:
+      return SendSearches(message);
     case Step::kRemove:
       return Remove(message);
     case Step::kEnd:
@@ -126,7 +170,10 @@ Found RehearsalRun::Do(pb::RehearseResponse* message) {
 }
 
 Found RehearsalRun::GiveUp(const Status& status, pb::RehearseResponse* message) {
-  failure_ = status;
+  // Too little memory or disk space.
+  failure_ = status.code() == StatusCode::kResourceExhausted
+                 ? FailedPrecondition("not rehearsed: " + Message(status))
+                 : status;
   step_ = Step::kRemove;
   return Do(message);
 }
@@ -141,15 +188,32 @@ void RehearsalRun::Note(const std::string& subject, const std::string& text,
 
 Found RehearsalRun::Fail(const std::string& subject, const std::string& text,
                          pb::RehearseResponse* message) {
-  Note(subject, text, "", message);
+  Note(subject, round_ == Round::kTarget ? text : "with the current version, " + text, "", message);
   message->mutable_findings()->rbegin()->set_fails(true);
-  message->set_text(subject + ": " + text);
+  message->set_text(subject + ": " + message->findings().rbegin()->text());
   passed_ = false;
   step_ = Step::kRemove;
   return Found::Message();
 }
 
 Found RehearsalRun::NodeEnded(const RehearsalView& view, pb::RehearseResponse* message) {
+  if (view.full_copy_bytes > 0) {
+    failure_ = view.error;
+    step_ = Step::kRemove;
+    message->set_full_copy_bytes(view.full_copy_bytes);
+    return Tell(Message(view.error), message);
+  }
+  // An image that is not there is a refusal, and no lost rehearsal.
+  const bool missing = view.error.code() == StatusCode::kNotFound;
+  if (missing) return GiveUp(FailedPrecondition(Message(view.error)), message);
+  if (!view.error.ok()) return GiveUp(view.error, message);
+  // One such index keeps a node from starting on its data.
+  const rollout::Version target = rollout::ParseVersion(version()).value_or(rollout::Version());
+  for (; order_.plan.IsOnCopy() && step_ == Step::kBoot && next_ < order_.plan.indices.size();
+       ++next_) {
+    if (rollout::IndexIsTooOld(index().created_version, target))
+      AddIndex({}, version() + " cannot open an index of that version", message);
+  }
   std::string text = view.oom_killed ? "it was killed for lack of memory"
                                      : "it exited with exit code " + std::to_string(view.exit_code);
   const size_t first = view.log.size() > kLogLines ? view.log.size() - kLogLines : 0;
@@ -172,34 +236,41 @@ Found RehearsalRun::Trouble(const Status& status, pb::RehearseResponse* message)
 Found RehearsalRun::Begin(pb::RehearseResponse* message) {
   // It may have begun although the answer was lost.
   begun_ = true;
-  const StatusOr<RehearsalView> view = host_->Start(OrderOf(order_.plan));
+  const rollout::RehearsalPlan& plan = order_.plan;
+  fleet::RehearsalOrder order = OrderOf(plan, order_.full_copy);
+  order.current = round_ != Round::kTarget;
+  order.round = plan.Compares() && round_ == Round::kTarget ? 1 : 0;
+  const StatusOr<RehearsalView> view = host_->Start(order);
   if (!view.ok()) return GiveUp(view.status(), message);
-  Describe(order_.plan, view->container, message->mutable_place());
-  message->set_text("creating a node of " + order_.plan.version + " on " + order_.plan.host +
-                    ", based on " + order_.plan.project + "/" + order_.plan.service + ", for " +
-                    Number(order_.plan.indices.size()) + " of snapshot " +
-                    order_.plan.snapshot.name);
+  if (order.round == 0 && round_ != Round::kControl)
+    Describe(plan, view->container, message->mutable_place());
   step_ = Step::kPrepare;
-  return Found::Message();
+  since_ = Ticks::now();
+  next_ = 0;
+  return Tell("creating a node of " + version() + " on " + plan.host + ", based on " +
+                  plan.project + "/" + plan.service + ", for " + Number(plan.indices.size()) +
+                  " of " +
+                  (plan.IsOnCopy() ? "a copy of its data" : "snapshot " + plan.snapshot.name),
+              message);
 }
 
 Found RehearsalRun::Prepare(pb::RehearseResponse* message) {
   const StatusOr<RehearsalView> view = host_->Look();
   if (!view.ok()) return Trouble(view.status(), message);
-  // An image that is not there is a refusal, and no lost rehearsal.
-  const bool missing = view->error.code() == StatusCode::kNotFound;
-  if (missing) return GiveUp(FailedPrecondition(Message(view->error)), message);
-  if (!view->error.ok()) return GiveUp(view->error, message);
   if (view->state == RehearsalView::State::kEnded) return NodeEnded(*view, message);
   if (view->state == RehearsalView::State::kRunning) {
     step_ = Step::kBoot;
     since_ = Ticks::now();
-    message->set_text("the container is running; waiting for its node to answer");
-    return Found::Message();
+    if (order_.plan.IsOnCopy() && round_ == Round::kCurrent)
+      return TellDone("Pulled the image, and copied the data", message);
+    return Tell("the container is running; waiting for its node to answer", message);
   }
   if (view->progress == last_text_) return Wait();
   last_text_ = view->progress;
   next_look_ = Ticks::now() + limits_.poll;
+  // A long pull must not look like a hang.
+  if (Ticks::now() - since_ < kQuietPull) return Tell(view->progress, message);
+  since_ = Ticks::now();
   message->set_text(view->progress);
   return Found::Message();
 }
@@ -208,132 +279,65 @@ Found RehearsalRun::Boot(pb::RehearseResponse* message) {
   const StatusOr<RehearsalView> view = host_->Look();
   if (!view.ok()) return Trouble(view.status(), message);
   if (view->state == RehearsalView::State::kEnded) return NodeEnded(*view, message);
-  const StatusOr<std::string> version = node_->Version();
-  if (version.ok()) {
-    if (*version != order_.plan.version) {
+  const StatusOr<std::string> reported = node_->Version();
+  if (reported.ok()) {
+    if (*reported != version()) {
       return Fail("node",
-                  "it reports version " + *version + ", not " + order_.plan.version +
-                      ": is the image " + order_.plan.image + " right?",
+                  "it reports version " + *reported + ", not " + version() + ": is the image " +
+                      order_.plan.image + " right?",
                   message);
     }
-    step_ = Step::kRepository;
-    message->set_text("the node of " + *version + " is up");
-    return Found::Message();
+    step_ = order_.plan.IsOnCopy() ? Step::kRecover : Step::kRepository;
+    since_ = Ticks::now();
+    return Tell("the node of " + *reported + " is up", message);
   }
   if (Ticks::now() - since_ < limits_.boot) return Wait();
-  return Fail("node",
-              "no answer within " + FormatDuration(limits_.boot) + ": " + Message(version.status()),
-              message);
+  return Fail(
+      "node",
+      "no answer within " + FormatDuration(limits_.boot) + ": " + Message(reported.status()),
+      message);
 }
 
-Found RehearsalRun::Repository(pb::RehearseResponse* message) {
-  const std::string& name = order_.plan.repository.name;
-  if (const Status status = node_->RegisterReadOnly(order_.plan.repository); !status.ok()) {
-    if (IsPassing(status)) return Trouble(status, message);
-    return Fail("repository", Message(status), message);
-  }
-  const StatusOr<rollout::SnapshotView> seen = node_->FindSnapshot(name, order_.plan.snapshot.name);
-  if (!seen.ok() && IsPassing(seen.status())) return Trouble(seen.status(), message);
-  if (!seen.ok()) return Fail("repository", Message(seen.status()), message);
-  if (seen->state.empty()) {
-    return Fail("repository",
-                "as the node on " + order_.plan.host + " sees it, " + name + " has no snapshot " +
-                    order_.plan.snapshot.name + ": is it shared with that host?",
-                message);
-  }
-  step_ = Step::kGlobalState;
-  message->set_text("repository " + name + " is registered there, read-only");
-  return Found::Message();
-}
-
-Found RehearsalRun::GlobalState(pb::RehearseResponse* message) {
-  step_ = Step::kRestore;
-  const auto archived =
-      node_->RestoreGlobalState(order_.plan.repository.name, order_.plan.snapshot.name);
-  if (!archived.ok()) {
-    const std::string text = Message(archived.status());
-    if (IsPassing(archived.status())) return Trouble(archived.status(), message);
-    Note("global state", text, "", message);
-    const bool fails = text.find("without global state") == std::string::npos;
-    message->mutable_findings()->rbegin()->set_fails(fails);
-    passed_ = passed_ && !fails;
-    message->set_text("global state: " + text);
-    return Found::Message();
-  }
-  for (const std::string& setting : *archived) {
-    Note("setting " + setting, order_.plan.version + " does not know it, and archives it",
-         "remove it before the upgrade: PUT _cluster/settings {\"persistent\":{" +
-             JsonString(setting) + ":null}}",
-         message);
-  }
-  message->set_text("the cluster's settings and templates were read");
-  return Found::Message();
-}
-
-Found RehearsalRun::Restore(pb::RehearseResponse* message) {
-  if (next_ == order_.plan.indices.size()) {
-    step_ = Step::kRemove;
-    return Do(message);
-  }
-  const Status begun =
-      node_->BeginRestore(order_.plan.repository.name, order_.plan.snapshot.name, index().name);
-  if (!begun.ok() && !IsPassing(begun)) return Report({}, Message(begun), message);
-  // Where the answer was lost, a look says whether it goes on.
-  step_ = Step::kWatch;
-  last_ = {};
-  since_ = Ticks::now();
+Found RehearsalRun::Settle(pb::RehearseResponse* message) {
+  const StatusOr<bool> settled = node_->Settle();
+  if (!settled.ok()) return Trouble(settled.status(), message);
+  // After a longer merge, the comparison says which searches it cannot judge.
+  if (!*settled && Ticks::now() - since_ < limits_.stall) return Wait();
+  step_ = Step::kSearch;
   return Do(message);
 }
 
-Found RehearsalRun::Watch(pb::RehearseResponse* message) {
-  const StatusOr<opensearch::RestoreProgress> seen = node_->LookAtRestore(index().name);
-  if (!seen.ok()) return Trouble(seen.status(), message);
-  if (!seen->failures.empty()) return Report({}, seen->failures.front(), message);
-  if (seen->Ended()) {
-    const auto served = node_->LookAtIndex(index().name);
-    if (!served.ok() && IsPassing(served.status())) return Trouble(served.status(), message);
-    if (!served.ok()) return Report({}, Message(served.status()), message);
-    std::string text = served->search_failure;
-    if (text.empty() && served->health != "green") text = "its health is " + served->health;
-    return Report(*served, text, message);
+Found RehearsalRun::SendSearches(pb::RehearseResponse* message) {
+  // Between two slices, the stream notices a caller who has left.
+  for (const auto until = Ticks::now() + limits_.poll; Ticks::now() < until;) {
+    const StatusOr<bool> done = round_ == Round::kCurrent  ? comparison_.Record()
+                                : round_ == Round::kTarget ? comparison_.Compare()
+                                                           : comparison_.RepeatRejectedWrites();
+    if (!done.ok()) return Trouble(done.status(), message);
+    away_since_.reset();
+    if (*done) return EndRound(message);
   }
-  const bool moved = seen->shards_done != last_.shards_done || seen->bytes_done != last_.bytes_done;
-  if (moved) since_ = Ticks::now();
-  last_ = *seen;
-  if (Ticks::now() - since_ < limits_.stall) return Wait();
-  return Report({}, "it made no progress for " + FormatDuration(limits_.stall), message);
+  return later_(Millis(1)) ? Found::Nothing() : Wait();
 }
 
-Found RehearsalRun::Report(const opensearch::ServedIndex& served, const std::string& text,
-                           pb::RehearseResponse* message) {
-  const rollout::RehearsedIndex& present = index();
-  pb::RehearsedIndex* out = message->add_indexes();
-  out->set_name(present.name);
-  out->set_created_version(present.created_version);
-  out->set_health(served.health);
-  out->set_documents(served.documents);
-  out->set_text(text);
-  if (present.documents) out->set_live_documents(*present.documents);
-  out->set_verdict(text.empty() ? pb::REHEARSAL_VERDICT_PASSED : pb::REHEARSAL_VERDICT_FAILED);
-  if (!text.empty()) out->set_remedy(rollout::RehearsalRemedy(order_.plan, present));
-  for (const std::string& setting : served.archived) {
-    Note("index " + present.name,
-         order_.plan.version + " does not know its setting " + setting + ", and archives it", "",
-         message);
+Found RehearsalRun::EndRound(pb::RehearseResponse* message) {
+  const std::string done =
+      (round_ == Round::kControl ? "Tried the rejected writes on " : "Searched on ") + version();
+  const std::set<std::string> rejected = comparison_.RejectedWrites();
+  step_ = Step::kBegin;
+  if (round_ == Round::kCurrent) {
+    round_ = Round::kTarget;
+  } else if (round_ == Round::kTarget && !rejected.empty()) {
+    // The current version cannot open what the target has opened.
+    if (const Status ended = host_->End(false); !ended.ok()) return GiveUp(ended, message);
+    round_ = Round::kControl;
+    for (const rollout::RehearsedIndex& one : order_.plan.indices) {
+      if (!rejected.contains(one.name)) skipped_.insert(one.name);
+    }
+  } else {
+    step_ = Step::kRemove;
   }
-  if (text.empty() && present.documents && *present.documents != served.documents) {
-    Note("index " + present.name,
-         "the snapshot has " + std::to_string(served.documents) +
-             " documents of it and the cluster " + std::to_string(*present.documents) +
-             ": it was written to since",
-         "", message);
-  }
-  passed_ = passed_ && text.empty();
-  message->set_text(text.empty() ? "index " + present.name + " came up"
-                                 : "index " + present.name + " did not come up");
-  step_ = Step::kRestore;
-  ++next_;
-  return Found::Message();
+  return TellDone(done, message);
 }
 
 Found RehearsalRun::Remove(pb::RehearseResponse* message) {
@@ -347,12 +351,17 @@ Found RehearsalRun::Remove(pb::RehearseResponse* message) {
          message);
   }
   if (!failure_.ok()) return Do(message);
+  if (order_.wants_comparison) {
+    pb::RehearsalComparison& comparison = *message->mutable_comparison() = comparison_.Result();
+    for (const std::string& sentence : order_.plan.left_out) comparison.add_left_out(sentence);
+    passed_ = passed_ && Passes(comparison);
+  }
   message->set_verdict(passed_ ? pb::REHEARSAL_VERDICT_PASSED : pb::REHEARSAL_VERDICT_FAILED);
-  message->set_text(!ended.ok() ? "the node could not be removed"
-                    : keep      ? "the node is kept"
-                                : "the node is removed, with its data");
   if (order_.ended) order_.ended(passed_);
-  return Found::Message();
+  return Tell(!ended.ok() ? "the node could not be removed"
+              : keep      ? "the node is kept"
+                          : "the node is removed, with its data",
+              message);
 }
 
 void RehearsalRun::Close() {

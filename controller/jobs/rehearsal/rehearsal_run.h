@@ -6,10 +6,13 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "common/base/time.h"
 #include "controller/jobs/parts.h"
+#include "controller/jobs/rehearsal/comparison.h"
 #include "controller/jobs/rehearsal/rehearsal.h"
 #include "controller/jobs/rehearsal/rehearsal_host.h"
 #include "controller/jobs/rehearsal/rehearsal_node.h"
@@ -22,9 +25,10 @@ namespace pb = drover::control::v1;
 
 struct RehearsalLimits {
   Millis poll{500};
-  Millis boot{300'000};   // from the container's start to the node's first answer
-  Millis stall{300'000};  // without a byte restored
-  Millis away{60'000};    // without an answer of the host or the node
+  Millis boot{300'000};      // from the container's start to the node's first answer
+  Millis stall{300'000};     // without a byte restored
+  Millis away{60'000};       // without an answer of the host or the node
+  Millis recovery{900'000};  // for the shards of a copy to start
 };
 
 // A step of it for each message that is wanted. Not thread safe.
@@ -38,6 +42,11 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
     bool keep = false;
     // Told once, of a rehearsal that came to its end.
     std::function<void(bool passed)> ended;
+    // The request says `compare`; whether that is possible is in the plan.
+    bool wants_comparison = false;
+    bool full_copy = false;
+    std::vector<Search> searches = {};
+    Time now{};
   };
 
   RehearsalRun(std::shared_ptr<RehearsalHost> host, std::shared_ptr<opensearch::RehearsalNode> node,
@@ -54,24 +63,37 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
     kBegin,
     kPrepare,
     kBoot,
+    kRecover,
     kRepository,
     kGlobalState,
     kRestore,
     kWatch,
+    kSettle,
+    kSearch,
     kRemove,
     kEnd
   };
+  // A comparison starts the current version first, and again if the target rejects a write.
+  enum class Round : uint8_t { kCurrent, kTarget, kControl };
 
   Found Do(pb::RehearseResponse* message);
   Found Begin(pb::RehearseResponse* message);
   Found Prepare(pb::RehearseResponse* message);
   Found Boot(pb::RehearseResponse* message);
+  Found Recover(pb::RehearseResponse* message);
   Found Repository(pb::RehearseResponse* message);
   Found GlobalState(pb::RehearseResponse* message);
   Found Restore(pb::RehearseResponse* message);
   Found Watch(pb::RehearseResponse* message);
+  Found Inspect(pb::RehearseResponse* message);
+  Found Settle(pb::RehearseResponse* message);
+  Found SendSearches(pb::RehearseResponse* message);
+  Found EndRound(pb::RehearseResponse* message);
   Found Remove(pb::RehearseResponse* message);
   Found Wait();
+  // A step that a comparison shows only in verbose output.
+  Found Tell(const std::string& text, pb::RehearseResponse* message) const;
+  Found TellDone(const std::string& text, pb::RehearseResponse* message);
   // The node or its host does not answer as it should: waits, gives up, or says that it ended.
   Found Trouble(const Status& status, pb::RehearseResponse* message);
   // Nothing more can be rehearsed: goes on with the removal.
@@ -81,9 +103,15 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   // The present index is done with; a text means that it did not come up.
   Found Report(const opensearch::ServedIndex& served, const std::string& text,
                pb::RehearseResponse* message);
+  void AddIndex(const opensearch::ServedIndex& served, const std::string& text,
+                pb::RehearseResponse* message);
   void Note(const std::string& subject, const std::string& text, const std::string& remedy,
             pb::RehearseResponse* message);
   const rollout::RehearsedIndex& index() const { return order_.plan.indices[next_]; }
+  [[nodiscard]] std::string NameOnNode() const;
+  [[nodiscard]] const std::string& version() const {
+    return round_ == Round::kTarget ? order_.plan.version : order_.plan.current_version;
+  }
 
   const std::shared_ptr<RehearsalHost> host_;
   const std::shared_ptr<opensearch::RehearsalNode> node_;
@@ -91,16 +119,22 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   std::unique_ptr<driver::ClusterLock> hold_;
   const RehearsalLimits limits_;
   const Later later_;
+  Comparison comparison_;
+  Round round_;
+  std::set<std::string> skipped_;  // indexes that this round leaves out
   Step step_ = Step::kBegin;
   bool begun_ = false;
   bool passed_ = true;
   size_t next_ = 0;  // of the indexes
   Status failure_;   // what the call ends with, once the container is removed
   std::string last_text_;
-  Ticks::time_point next_look_{}, since_{};
+  Ticks::time_point next_look_{}, since_{}, step_began_ = Ticks::now();
   std::optional<Ticks::time_point> away_since_;
   opensearch::RestoreProgress last_;
 };
+
+// The host or the node may answer the next time.
+bool IsPassing(const Status& status);
 
 // What a refusal is to a program: by the host's policy, by a check, or a host that is away.
 grpc::Status RehearsalRefusal(const Status& status, const std::string& host);

@@ -19,6 +19,10 @@ class FakeRehearsalHosts final : public fleet::RehearsalHosts {
     {
       const std::lock_guard lock(mutex_);
       started.push_back(host + " " + order.image);
+      orders.push_back(order);
+    }
+    if (on_start) {
+      on_start(order);
     }
     if (start_error.ok()) {
       done(View());
@@ -40,9 +44,9 @@ class FakeRehearsalHosts final : public fleet::RehearsalHosts {
     }
     done(fleet::RehearsalView());
   }
-  void CallRehearsal(const std::string&, const std::string&, const fleet::NodeCall&,
+  void CallRehearsal(const std::string&, const std::string&, const fleet::NodeCall& call,
                      std::function<void(StatusOr<fleet::NodeAnswer>)> done) override {
-    done(Unimplemented("fake"));
+    done(answer ? answer(call) : Unimplemented("fake"));
   }
 
   std::vector<std::string> Started() {
@@ -63,6 +67,9 @@ class FakeRehearsalHosts final : public fleet::RehearsalHosts {
                                .log = {},
                                .error = {}};
   Status start_error, look_error;
+  std::vector<fleet::RehearsalOrder> orders;  // to be read once the call has ended
+  std::function<void(const fleet::RehearsalOrder&)> on_start;
+  std::function<StatusOr<fleet::NodeAnswer>(const fleet::NodeCall&)> answer;
 
  private:
   fleet::RehearsalView View() const { return view; }
@@ -95,6 +102,8 @@ class FakeRehearsalNode final : public opensearch::RehearsalNode {
   StatusOr<opensearch::ServedIndex> LookAtIndex(const std::string& index) override {
     return served[index];
   }
+  StatusOr<bool> HasRecovered() override { return true; }
+  StatusOr<bool> Settle() override { return true; }
 
   StatusOr<std::string> version = std::string("3.8.0");
   Status repository_error;

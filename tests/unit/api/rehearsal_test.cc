@@ -1,6 +1,7 @@
 // Rehearsals over the control service: what is refused, what is found, and that nothing is left.
 #include <gmock/gmock.h>
 
+#include "common/base/capabilities.h"
 #include "drover/control/v1/common.pb.h"
 #include "drover/control/v1/rehearsal.grpc.pb.h"
 #include "tests/unit/api/served.h"
@@ -63,7 +64,8 @@ class RehearsalTest : public ::testing::Test {
   // Every message of the stream as one.
   grpc::Status Rehearse(pb::RehearseResponse* all, bool keep = false) {
     grpc::ClientContext context;
-    pb::RehearseRequest request;
+    if (!as_.empty()) context.AddMetadata("drover-as", as_);
+    pb::RehearseRequest request = request_;
     request.set_cluster("search-prod");
     request.set_to_version("3.8.0");
     request.set_keep(keep);
@@ -94,6 +96,8 @@ class RehearsalTest : public ::testing::Test {
   }
   FakeRehearsalNode& Node() { return *served_.rehearsal_node; }
 
+  pb::RehearseRequest request_;
+  std::string as_;
   Served served_;
   std::unique_ptr<pb::RehearsalService::Stub> rehearsals_ =
       pb::RehearsalService::NewStub(served_.channel);
@@ -213,6 +217,121 @@ TEST_F(RehearsalTest, RefusesBeforeAnythingStarts) {
   ExpectRefused(pb::ERROR_REASON_HOSTS_UNREACHABLE, "(h1)");
   served_.cluster_api->snapshots[0].state = "PARTIAL";
   ExpectRefused(pb::ERROR_REASON_REFUSED_BY_CHECK, "drover snapshot create search-prod");
+}
+
+// One node with an agent that can copy it. `old_` and `new_` are what the versions answer to the
+// given search and to the write.
+class ComparingRehearsalTest : public RehearsalTest {
+ protected:
+  struct Answers {
+    StatusOr<fleet::NodeAnswer> search =
+        fleet::NodeAnswer{200, R"({"hits":{"total":{"value":2}}})"};
+    fleet::NodeAnswer write{201, "{}"};
+    std::string segments = "1";
+  };
+
+  ComparingRehearsalTest() {
+    served_.coordinator.world.hosts[0].capabilities = {capability::kRehearsalCopy};
+    request_.set_compare(true);
+    pb::GivenSearch& search = *request_.add_searches();
+    search.set_name("shop.txt:1");
+    search.set_path("/logs/_search?q=secret");
+    served_.rehearsal_hosts.on_start = [this](const fleet::RehearsalOrder& order) {
+      running_ = order.current ? &old_ : &new_;
+      Node().version = std::string(order.current ? "2.17.1" : "3.8.0");
+    };
+    served_.rehearsal_hosts.answer = [this](const auto& call) -> StatusOr<fleet::NodeAnswer> {
+      const auto has = [&call](const char* part) {
+        return call.path.find(part) != std::string::npos;
+      };
+      if (has("q=secret")) return running_->search;
+      if (has("/_doc")) return running_->write;
+      if (has("/_stats")) return fleet::NodeAnswer{200, running_->segments};
+      return fleet::NodeAnswer{
+          200, has("/logs/_search?size=3") ? R"({"hits":{"hits":[{"_source":{}}]}})" : "{}"};
+    };
+  }
+
+  // Of the given search and the write.
+  std::string Results(pb::RehearsalVerdict verdict) {
+    all_.Clear();
+    served_.rehearsal_hosts.orders.clear();
+    const grpc::Status status = Rehearse(&all_);
+    EXPECT_TRUE(status.ok()) << status.error_message();
+    EXPECT_EQ(all_.verdict(), verdict);
+    std::string text;
+    for (const auto* requests : {&all_.comparison().searches(), &all_.comparison().writes()}) {
+      if (!requests->empty())
+        text += pb::ComparisonResult_Name(requests->Get(0).result()).substr(18) + " " +
+                requests->Get(0).text() + ";";
+    }
+    return text;
+  }
+
+  Answers old_, new_;
+  const Answers* running_ = nullptr;
+  pb::RehearseResponse all_;
+};
+
+TEST_F(ComparingRehearsalTest, TheTargetGetsTheCopyThatTheCurrentVersionHasLeft) {
+  served_.cluster_api->repository.exists = false;
+  EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_PASSED), "SAME ;SAME ;");
+  const auto& orders = served_.rehearsal_hosts.orders;
+  ASSERT_EQ(orders.size(), 2U);
+  EXPECT_TRUE(orders[0].copy && orders[0].current && !orders[1].current);
+  EXPECT_GT(orders[1].round, orders[0].round);
+  EXPECT_THAT(served_.rehearsal_hosts.Ended(), ElementsAre(false));
+  EXPECT_EQ(all_.indexes_size(), 2);
+}
+
+TEST_F(ComparingRehearsalTest, ADifferenceFailsAndReachesNoEvent) {
+  new_.search->body = R"({"hits":{"total":{"value":0}}})";
+  EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_FAILED), "DIFFERENT 2 hits before, no hits now;SAME ;");
+  for (const auto& event : served_.coordinator.appended)
+    EXPECT_THAT(event.text, ::testing::Not(HasSubstr("secret")));
+  new_.segments = "2";
+  EXPECT_THAT(Results(pb::REHEARSAL_VERDICT_FAILED),
+              HasSubstr("NOT_COMPARED its indexes were merged"))
+      << "no search of the file was compared";
+  new_.search = DeadlineExceeded("hangs");
+  EXPECT_THAT(Results(pb::REHEARSAL_VERDICT_FAILED), HasSubstr("DIFFERENT gives no answer"));
+}
+
+TEST_F(ComparingRehearsalTest, ARejectedWriteIsTriedOnTheCurrentVersion) {
+  new_.write = {400, R"({"error":"no"})"};
+  EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_FAILED), "SAME ;DIFFERENT fails with 400 no;");
+  ASSERT_EQ(served_.rehearsal_hosts.orders.size(), 3U);
+  EXPECT_THAT(served_.rehearsal_hosts.Ended(), ElementsAre(false, false)) << "on a new copy";
+  old_.write = new_.write;
+  EXPECT_THAT(Results(pb::REHEARSAL_VERDICT_PASSED), HasSubstr("SAME ;NOT_COMPARED"));
+}
+
+TEST_F(ComparingRehearsalTest, TooLittleMemoryOrABrokenCopyIsNoPass) {
+  Node().served["old"].health = "red";
+  Results(pb::REHEARSAL_VERDICT_FAILED);
+  EXPECT_THAT(all_.findings(0).text(),
+              HasSubstr("with the current version, its copy does not open"));
+  served_.rehearsal_hosts.view.state = fleet::RehearsalView::State::kEnded;
+  served_.rehearsal_hosts.view.error =
+      MakeStatus(StatusCode::kResourceExhausted, "too little memory");
+  const grpc::Status status = Rehearse(&all_);
+  EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
+  EXPECT_EQ(status.error_message(), "not rehearsed: too little memory");
+}
+
+TEST_F(ComparingRehearsalTest, AnOperatorOrAnOlderAgentOnlyOpensTheIndexes) {
+  as_ = "operator/alice";
+  EXPECT_EQ(Rehearse(&all_).error_code(), grpc::StatusCode::PERMISSION_DENIED);
+  request_.clear_searches();
+  EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_PASSED), "");
+  EXPECT_THAT(all_.comparison().left_out(), ElementsAre(HasSubstr("admin role")));
+  as_.clear();
+  served_.coordinator.world.hosts[0].capabilities.clear();
+  EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_PASSED), "");
+  EXPECT_THAT(all_.comparison().left_out(), ElementsAre(HasSubstr("upgrade drover-agent on h1")));
+  EXPECT_EQ(all_.place().snapshot(), "nightly");
+  ASSERT_EQ(served_.rehearsal_hosts.orders.size(), 1U);
+  EXPECT_FALSE(served_.rehearsal_hosts.orders[0].copy || served_.rehearsal_hosts.orders[0].current);
 }
 
 TEST_F(RehearsalTest, NotBesideARollout) {

@@ -182,5 +182,16 @@ TEST(RehearsedName, WhatPluginsOwnGetsAnother) {
   EXPECT_EQ(RehearsedName(".alerts"), "drover-rehearsal.alerts");
 }
 
+TEST_F(RehearsalTest, AComparisonAlsoGetsTheNamedIndexesAndOneOfEachSmallFamily) {
+  AddIndex("logs-1", testing::kOld, 400);
+  AddIndex("logs-2", testing::kOld, 500);
+  AddIndex("huge", testing::kOld, 3ULL << 30);
+  request_.compare = true;
+  EXPECT_THAT(Names(), ElementsAre("big", "logs-1", "middle", "old", "small"));
+  EXPECT_THAT(Good().left_out, Contains(HasSubstr("leaves out 2")));
+  request_.targets = {"logs-*"};
+  EXPECT_THAT(Names(), Contains("logs-2"));
+}
+
 }  // namespace
 }  // namespace drover::rollout
