@@ -7,7 +7,7 @@ drover_room(drover_cli
     session.cc suggest.cc text_file.cc watch/watch.cc watch/watch_output.cc
     commands/campaign.cc commands/waves.cc commands/cluster.cc commands/events.cc commands/host.cc commands/index.cc commands/leftovers.cc
     commands/logs.cc commands/metrics.cc commands/operator.cc commands/plan.cc commands/plan_args.cc commands/restore.cc commands/rollout.cc commands/rollout_list.cc
-    commands/several.cc commands/snapshot.cc commands/status.cc commands/rehearse.cc
+    commands/several.cc commands/snapshot.cc commands/start_plan.cc commands/status.cc commands/rehearse.cc search_file.cc
     render/campaign.cc render/checks.cc render/event.cc render/format.cc render/line.cc render/listings.cc
     render/member_grid.cc render/operators.cc render/outlook.cc render/plan.cc render/rehearsal.cc render/rollout.cc
     render/attention.cc render/drain.cc render/setup.cc render/status.cc render/table.cc render/text.cc

@@ -68,7 +68,7 @@ constexpr const char* kExamples[] = {
     "drover outdated --selector env=prod",
     "drover leftovers search",
     "drover leftovers remove h1/search/opensearch drover-7f3c9a1e --kind copy",
-    "drover rehearse search --to 3.8.0",
+    "drover rehearse search --to 3.8",
     "drover events --rollout 7f3c9a1e --follow",
     "drover logs h1/search/opensearch --tail 50",
     "drover completion bash",

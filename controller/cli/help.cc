@@ -13,6 +13,7 @@ constexpr char kFirstScreen[] =
 CLUSTER is a project's directory on this host, such as ., or a cluster's name.
 
   upgrade CLUSTER --to VERSION  Check, back up and upgrade. Repeat to continue
+  rehearse CLUSTER --to VERSION Compare your searches on a copy, without downtime
   status [CLUSTER]              Show health, and what to do next
   rollback CLUSTER              Go back to the previous version
   repair CLUSTER                Find out why a node is down, and start it
@@ -89,7 +90,8 @@ std::string ShortHelp(const std::string& command) {
        {"Check, back up and upgrade. After a failure or Ctrl-C, run it again.",
         "CLUSTER --to VERSION",
         "  --to VERSION          2.19.4, or the newest in a range: 2.19, 2, patch, latest\n"
-        "  --image REF           Use this image instead of the current one with a new tag\n" +
+        "  --image REF           Use this image instead of the current one with a new tag\n"
+        "  --rehearse            First compare searches on a copy; see --searches FILE\n" +
             asking + kDowntimeOption + kContinueOption + kPasswordOption +
             "  --waive CHECK         Go on although this check blocks; needs --reason\n"}},
       {"drover status", {"Show health, and what to do next.", "[CLUSTER]", kPasswordOption}},

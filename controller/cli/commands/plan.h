@@ -21,8 +21,14 @@ Exit Detach(Session& session, const v1::Rollout& rollout);
 
 grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan);
 
-// Shows the plan and asks for it, unless `is_confirmed`. Then starts and watches it, and any
-// further hops.
+// Says where an upgrade over several versions has stopped, and how to go on.
+void ExplainHalfway(Session& session, const PlanArgs& args, const std::string& target);
+
+// Shows the plan and asks for it, unless `is_confirmed`. Then starts and watches it.
+Exit StartPlan(Session& session, const PlanArgs& args, const v1::Plan& plan,
+               bool is_confirmed = false);
+
+// The same, with any further hops.
 Exit RunPlan(Session& session, const PlanArgs& args, const v1::Plan& plan,
              bool is_confirmed = false);
 

@@ -67,7 +67,9 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
   request.set_wait_for_window(args.wait_for_window);
   request.set_follow_path(args.kind == v1::ROLLOUT_KIND_UPGRADE && !args.one_hop && !args.adopt);
   for (const std::string& version : args.via) request.add_via(version);
-  for (const std::string& check : args.waive.checks) request.add_waive(check);
+  for (const std::string& check : args.waive.checks) {
+    if (!args.rehearse || check != kRehearsalWaiver) request.add_waive(check);
+  }
   if (args.outside_window) request.add_waive(kWindowCheck);
   if (request.waive_size() > 0) request.set_waive_reason(args.waive.reason);
   if (!args.own_backup.empty()) {
@@ -81,6 +83,8 @@ Status CheckCommand(const PlanArgs& args) {
   if (!args.to.empty() && !IsVersion(args.to) && !IsVersionRange(args.to))
     return InvalidArgument(NotATarget(args.to) +
                            ". For another tag, add --image REPOSITORY:TAG to the version in it");
+  if (args.rehearse && !args.choice.empty())
+    return InvalidArgument("--rehearse applies to one cluster: name it");
   if (!args.max_backup_age.empty() && args.detach) {
     return InvalidArgument("--max-backup-age cannot be combined with --detach: it acts at the end");
   }
@@ -133,6 +137,8 @@ std::string UpgradeCommand(const PlanArgs& args) {
   if (!args.strategy.empty()) command += " --strategy " + args.strategy;
   if (args.leave_failed) command += " --leave-failed";
   if (args.unattended) command += " --unattended";
+  if (args.rehearse) command += " --rehearse";
+  if (!args.searches.name.empty()) command += " --searches " + ShellWord(args.searches.name);
   if (!args.min_healthy_time.empty()) command += " --min-healthy-time " + args.min_healthy_time;
   if (!args.min_release_age.empty()) command += " --min-release-age " + args.min_release_age;
   if (args.accept_downtime) command += " --accept-downtime";

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/control.h"
+#include "controller/cli/search_file.h"
 
 namespace drover::cli {
 
@@ -44,6 +45,8 @@ struct PlanArgs {
   bool accept_no_return = false;
   bool leave_failed = false;
   bool move_data = false;
+  bool rehearse = false;
+  SearchFile searches;
   bool unattended = false;
   bool offline = false;          // with `unattended`: the images on the hosts are all that there is
   std::string min_release_age;   // as typed
@@ -63,6 +66,9 @@ struct PlanArgs {
   uint32_t keep_backups = 0;   // of `upgrade`; 0: all
   std::string max_backup_age;  // as typed; empty: any
 };
+
+// As the argument of --waive. Only the CLI knows it.
+inline constexpr char kRehearsalWaiver[] = "rehearsal";
 
 // An older controller ignores the option, and would edit the files.
 inline constexpr char kNoFromFiles[] =

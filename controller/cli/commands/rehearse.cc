@@ -1,8 +1,20 @@
-// `drover rehearse`: what the next version makes of a cluster's snapshot, before any upgrade.
+// `drover rehearse`: what the next version makes of a cluster's data and searches.
+#include "controller/cli/commands/rehearse.h"
+
+#include <algorithm>
+#include <cstdlib>
 #include <vector>
 
+#include "common/base/version_range.h"
+#include "common/base/words.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/commands/plan.h"
+#include "controller/cli/local/mode.h"
+#include "controller/cli/local/planning.h"
+#include "controller/cli/render/format.h"
+#include "controller/cli/render/plan.h"
 #include "controller/cli/render/rehearsal.h"
+#include "controller/cli/render/short/short_plan.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -11,9 +23,12 @@ namespace {
 struct RehearseArgs {
   std::string cluster, to, image, host, snapshot;
   std::vector<std::string> indices;
+  SearchFile searches;
   uint32_t sample = 2;
   bool all = false;
   bool keep = false;
+  bool yes = false;
+  std::string waive_reason;
 };
 
 v1::RehearseRequest RehearseRequestOf(const RehearseArgs& args) {
@@ -27,33 +42,82 @@ v1::RehearseRequest RehearseRequestOf(const RehearseArgs& args) {
   request.set_sample(args.sample);
   request.set_all_indices(args.all);
   request.set_keep(args.keep);
+  request.set_compare(true);
+  for (const v1::GivenSearch& search : args.searches.searches) *request.add_searches() = search;
+  request.set_waive_reason(args.waive_reason);
   return request;
 }
 
-void SayPlace(Session& session, const v1::RehearsalPlace& place) {
-  session.Say("  image " + Sanitize(place.image()) + " on " + Sanitize(place.host()) +
-              ", snapshot " + Sanitize(place.snapshot()) + " of " +
-              Sanitize(place.snapshot_version()) + ", container " + Sanitize(place.container()));
-  for (const v1::LeftIndex& left : place.left_alone()) {
-    session.Say("  - " + Sanitize(left.name()) + " is skipped: " + Sanitize(left.reason()),
-                Tone::kDim);
-  }
+// `all` gets every message in one.
+grpc::Status FollowRehearsal(Session& session, const v1::RehearseRequest& request,
+                             v1::RehearseResponse& all) {
+  grpc::ClientContext context;
+  session.SetDeadline(context);
+  const Interrupts::Scope scope(*session.env().interrupts, [&context] { context.TryCancel(); });
+  const auto reader = session.connection().rehearsals().Rehearse(&context, request);
+  all.Clear();
+  for (v1::RehearseResponse step; reader->Read(&step); all.MergeFrom(step))
+    session.SayLines(RenderRehearsalStep(request.cluster(), step, session.ErrView()));
+  all.clear_took();
+  all.clear_detail();
+  return reader->Finish();
 }
 
-void SayStep(Session& session, const v1::RehearseResponse& step) {
-  bool bad = false;
-  for (const auto& index : step.indexes()) {
-    bad = bad || index.verdict() == v1::REHEARSAL_VERDICT_FAILED;
+// kOk if it has come to a verdict, which is in `all`.
+Exit RunRehearsal(Session& session, const RehearseArgs& args, v1::RehearseResponse& all) {
+  v1::RehearseRequest request = RehearseRequestOf(args);
+  grpc::Status status = FollowRehearsal(session, request, all);
+  if (all.has_full_copy_bytes()) {
+    session.Say("The node's files cannot be linked, so the rehearsal needs a full copy of " +
+                FormatBytes(all.full_copy_bytes()) + ".");
+    if (!session.Confirm("Copy them?", args.yes)) return Exit::kError;
+    request.set_full_copy(true);
+    status = FollowRehearsal(session, request, all);
   }
-  for (const auto& finding : step.findings()) bad = bad || finding.fails();
-  // Of a node that ended it holds lines of its log, which the table's end has too.
-  session.Say(Sanitize(step.text().substr(0, step.text().find('\n'))),
-              bad ? Tone::kBad : Tone::kPlain);
-  if (step.has_place()) SayPlace(session, step.place());
+  if (status.error_code() == grpc::StatusCode::CANCELLED) {
+    session.Say("interrupted: the controller will remove the rehearsal node");
+    return Exit::kAborted;
+  }
+  if (!status.ok()) return session.Fail(status);
+  v1::RehearsalComparison& comparison = *all.mutable_comparison();
+  if (!all.place().has_current_version() && comparison.left_out().empty())
+    comparison.add_left_out("No search or write was compared: upgrade drover-controller.");
+  if (args.searches.other_requests > 0) {
+    comparison.add_left_out("Drover sends only the searches in " + args.searches.name +
+                            ", and has skipped " +
+                            Count(args.searches.other_requests, "other request") + ".");
+  }
+  return Exit::kOk;
 }
 
-Exit Finish(Session& session, const RehearseArgs& args, const v1::RehearseResponse& all) {
-  const Exit shown = session.Show(all, RenderRehearsal(all, session.OutView()));
+// Sets the version and image that the plan ends with.
+void AimAtTarget(const v1::Plan& plan, RehearseArgs& args) {
+  args.to = plan.final_version().empty() ? plan.to_version() : plan.final_version();
+  if (plan.final_version().empty() && !plan.members().empty())
+    args.image = plan.members(0).to_image();
+}
+
+Exit Rehearse(Session& session, const RehearseArgs& given) {
+  if (const Status shows = session.CanShow(); !shows.ok()) return session.Fail(shows);
+  RehearseArgs args = given;
+  args.cluster = local::ClusterNamed(session.local(), given.cluster);
+  if (IsVersionRange(args.to)) {
+    // The same release that an upgrade would choose.
+    PlanArgs upgrade;
+    upgrade.cluster = args.cluster;
+    upgrade.to = args.to;
+    upgrade.image = args.image;
+    v1::Plan plan;
+    const grpc::Status planned = CreatePlan(session, local::WithDefaults(session, upgrade), plan);
+    if (!planned.ok()) return session.Fail(planned);
+    AimAtTarget(plan, args);
+  }
+  v1::RehearseResponse all;
+  if (const Exit ran = RunRehearsal(session, args, all); ran != Exit::kOk) return ran;
+  // Without a comparison, a file of searches has shown nothing.
+  if (!args.searches.name.empty() && !all.place().has_current_version())
+    all.set_verdict(v1::REHEARSAL_VERDICT_FAILED);
+  const Exit shown = session.Show(all, RenderRehearsal(all, args.searches.name, session.OutView()));
   if (shown != Exit::kOk) return shown;
   if (args.keep) {
     session.Say("the container is kept until the agent on " + Sanitize(all.place().host()) +
@@ -62,64 +126,132 @@ Exit Finish(Session& session, const RehearseArgs& args, const v1::RehearseRespon
                 Sanitize(all.place().container()));
   }
   const bool passed = all.verdict() == v1::REHEARSAL_VERDICT_PASSED;
-  session.Say(passed ? "passed: " + args.to + " opened all rehearsed indexes of " + args.cluster
-                     : "failed: " + args.to + " could not open all rehearsed indexes of " +
-                           args.cluster + "; nothing in the cluster was changed",
+  session.Say((passed ? "passed: " : "failed: ") + RehearsalInWords(all) +
+                  (passed ? "" : "; nothing in the cluster was changed"),
               passed ? Tone::kGood : Tone::kBad);
   return passed ? Exit::kOk : Exit::kRefused;
 }
 
-Exit Rehearse(Session& session, const RehearseArgs& args) {
-  grpc::ClientContext context;
-  session.SetDeadline(context);
-  const Interrupts::Scope scope(*session.env().interrupts, [&context] { context.TryCancel(); });
-  const auto reader = session.connection().rehearsals().Rehearse(&context, RehearseRequestOf(args));
-  v1::RehearseResponse all, step;
-  while (reader->Read(&step)) {
-    SayStep(session, step);
-    all.MergeFrom(step);
-  }
-  const grpc::Status status = reader->Finish();
-  if (status.error_code() == grpc::StatusCode::CANCELLED) {
-    session.Say("interrupted: the controller will remove the rehearsal node");
-    return Exit::kAborted;
-  }
-  if (!status.ok()) return session.Fail(status);
-  return Finish(session, args, all);
+// The file is read with the command line, so that a broken one starts nothing.
+ArgOption* AddSearches(ArgParser* sub, SearchFile& file) {
+  return sub
+      ->add_option_function(
+          "--searches",
+          [&file](const std::string& path) -> std::string {
+            StatusOr<SearchFile> read = ReadSearchFile(path);
+            if (!read.ok()) return Message(read.status());
+            file = *std::move(read);
+            return "";
+          },
+          "Also compare the searches in this file, as Dev Tools saves them or as for _msearch")
+      ->type_name("FILE");
 }
 
+int64_t MajorOf(const std::string& version) { return std::strtoll(version.c_str(), nullptr, 10); }
+
 }  // namespace
+
+std::optional<Exit> RehearseFirst(Session& session, const PlanArgs& args, const v1::Plan& plan) {
+  if (!args.rehearse) return std::nullopt;
+  const bool is_waived = std::ranges::count(args.waive.checks, kRehearsalWaiver) > 0;
+  RehearseArgs rehearsal;
+  rehearsal.cluster = plan.cluster();
+  rehearsal.image = args.image;
+  rehearsal.searches = args.searches;
+  rehearsal.yes = args.yes;
+  if (is_waived) rehearsal.waive_reason = args.waive.reason;
+  AimAtTarget(plan, rehearsal);
+  session.Say("");
+  v1::RehearseResponse all;
+  const Exit ran = RunRehearsal(session, rehearsal, all);
+  if (ran == Exit::kAborted) return ran;
+  if (ran == Exit::kOk) {
+    session.Explain(RenderRehearsal(all, args.searches.name,
+                                    session.is_table() ? session.OutView() : session.ErrView()));
+    if (all.verdict() == v1::REHEARSAL_VERDICT_PASSED && all.place().has_current_version())
+      return std::nullopt;
+  }
+  const std::string why = ran == Exit::kOk
+                              ? "in the rehearsal, " + RehearsalInWords(all)
+                              : "the rehearsal did not finish" +
+                                    (args.unattended ? ": " + session.last_error() : std::string());
+  if (is_waived) {
+    session.Say("waived: " + why, Tone::kWarn);
+    return std::nullopt;
+  }
+  session.Fail("refused: " + why + "; nothing was changed. To upgrade anyway, add --waive " +
+               kRehearsalWaiver + (args.waive.reason.empty() ? " --reason TEXT" : ""));
+  return Exit::kRefused;
+}
+
+Lines PlanLinesFor(const PlanArgs& args, const v1::Plan& plan, const View& view) {
+  Lines lines = local::PlanLines(plan, view);
+  const auto minor = [](const std::string& version) {
+    return version.substr(0, version.rfind('.'));
+  };
+  const std::string& from = plan.from_version();
+  const bool reaches_end =
+      !plan.final_version().empty() && MajorOf(plan.final_version()) <= MajorOf(from) + 1;
+  const std::string& to = reaches_end ? plan.final_version() : plan.to_version();
+  const bool has_nodes = !plan.members().empty() && !plan.members(0).roles().empty();
+  if (plan.kind() != v1::ROLLOUT_KIND_UPGRADE || args.rehearse || args.adopt || args.unattended ||
+      plan.has_ends() || !has_nodes || IsBlocked(plan) || ChangesNothing(plan) ||
+      minor(from) == minor(to))
+    return lines;
+  std::string image = args.image;
+  if (args.from_files && !reaches_end) image = plan.members(0).to_image();
+  AppendPlanRow(lines, "Rehearse",
+                "to compare your searches first: drover rehearse " + plan.cluster() + " --to " +
+                    to + (image.empty() ? "" : " --image " + ShellWord(image)),
+                Tone::kPlain, view);
+  return lines;
+}
+
+void AddRehearseFirst(ArgParser* sub, PlanArgs& args) {
+  ArgOption* const rehearse =
+      sub->add_flag("--rehearse", args.rehearse,
+                    "Rehearse first, and refuse the upgrade if a search or write differs");
+  AddSearches(sub, args.searches)->needs(rehearse);
+}
 
 void AddRehearsals(ArgParser& app, Command& selected) {
   auto args = std::make_shared<RehearseArgs>();
   ArgParser* sub = app.add_subcommand(
-      "rehearse",
-      "Test an upgrade by restoring a snapshot into a temporary node of the target version");
+      "rehearse", "Compare your searches on a temporary node of another version, without downtime");
   AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
-  sub->add_option("--to", args->to, "Target version")->type_name("VERSION")->required();
+  sub->add_option("--to", args->to,
+                  "Target version, or the newest in a range: 3.8, 3, patch or latest")
+      ->type_name("VERSION")
+      ->required();
+  AddSearches(sub, args->searches);
   sub->add_option("--image", args->image,
                   "Target image (default: the current image with a new tag)")
       ->type_name("REF");
   sub->add_option("--host", args->host,
                   "Cluster host to run on (default: the one with the most free resources)")
       ->type_name("HOST");
-  sub->add_option("--snapshot", args->snapshot,
-                  "Snapshot name (default: the latest successful one)")
+  sub->add_option(
+         "--snapshot", args->snapshot,
+         "Use this snapshot (default: a copy of a single node, or else the latest snapshot)")
       ->type_name("SNAPSHOT");
   auto* const indices =
-      sub->add_option("--indices", args->indices, "Comma-separated indexes to restore")
+      sub->add_option("--indices", args->indices, "Comma-separated indexes to rehearse")
           ->type_name("INDEX")
           ->delimiter(',');
   auto* const sample =
-      sub->add_option("--sample", args->sample,
-                      "Number of indexes of each kind to restore, smallest first (default 2)")
+      sub->add_option(
+             "--sample", args->sample,
+             "With a snapshot: indexes of each kind to restore, smallest first (default 2)")
           ->InRange(1, 1000);
-  auto* const all = sub->add_flag("--all-indices", args->all, "Restore all indexes");
+  auto* const all =
+      sub->add_flag("--all-indices", args->all, "With a snapshot: restore all indexes");
   indices->excludes(sample);
   indices->excludes(all);
   sample->excludes(all);
   sub->add_flag("--keep", args->keep, "Keep the temporary node for inspection");
+  sub->add_flag("-y,--yes", args->yes, "Do not ask before a full copy of the data");
   OnRun(sub, selected, args, &Rehearse);
+  Declare(sub, selected, {.path = local::PathUse::kProject});
 }
 
 }  // namespace drover::cli

@@ -1,7 +1,13 @@
 #include "controller/cli/render/rehearsal.h"
 
+#include <algorithm>
+#include <iomanip>
+#include <map>
 #include <sstream>
 
+#include "common/base/words.h"
+#include "common/rpc/proto_time.h"
+#include "controller/cli/render/format.h"
 #include "controller/cli/render/table.h"
 #include "controller/cli/render/text.h"
 
@@ -25,9 +31,154 @@ void AppendRemedy(Lines& out, const std::string& remedy, const View& view) {
   if (!remedy.empty()) AppendWrapped(out, "remedy: " + Sanitize(remedy), 4, Tone::kDim, view);
 }
 
+using ComparedRequests = google::protobuf::RepeatedPtrField<v1::ComparedRequest>;
+
+size_t CountOf(const ComparedRequests& requests, v1::ComparisonResult result) {
+  return static_cast<size_t>(std::ranges::count(requests, result, &v1::ComparedRequest::result));
+}
+
+std::string SearchCount(size_t count) {
+  return std::to_string(count) + (count == 1 ? " search" : " searches");
+}
+
+std::string IndexCount(int count) {
+  return std::to_string(count) + (count == 1 ? " index" : " indexes");
+}
+
+// Those that were given come first.
+void AppendRequests(Lines& out, const v1::RehearsalComparison& comparison,
+                    v1::ComparisonResult result, const View& view) {
+  constexpr size_t kMostShown = 20;
+  size_t count = 0;
+  for (const ComparedRequests* requests : {&comparison.writes(), &comparison.searches()}) {
+    for (const v1::ComparedRequest& one : *requests) {
+      if (one.result() != result || (++count > kMostShown && !view.verbose)) continue;
+      const bool is_named = one.source() == v1::SEARCH_SOURCE_GIVEN ||
+                            one.source() == v1::SEARCH_SOURCE_QUERY_INSIGHTS;
+      out.push_back(Line("  " + Sanitize(is_named ? one.name() + ", " + one.index()
+                                                  : one.index() + ", " + one.name()),
+                         result == v1::COMPARISON_RESULT_DIFFERENT ? Tone::kBad : Tone::kPlain));
+      AppendText(out, one.text(), view);
+    }
+  }
+  if (count > kMostShown && !view.verbose)
+    out.emplace_back("  and " + std::to_string(count - kMostShown) +
+                     " more; -v or -o json shows all");
+}
+
+std::string ComparedInWords(const v1::RehearsalComparison& comparison, const std::string& file) {
+  std::map<v1::SearchSource, size_t> counts;
+  for (const v1::ComparedRequest& one : comparison.searches())
+    counts[one.source()] += one.result() == v1::COMPARISON_RESULT_NOT_COMPARED ? 0 : 1;
+  const bool has_records = counts.contains(v1::SEARCH_SOURCE_QUERY_INSIGHTS);
+  std::vector<std::string> parts;
+  if (!file.empty())
+    parts.push_back(SearchCount(counts[v1::SEARCH_SOURCE_GIVEN]) + " from " + file);
+  parts.push_back(SearchCount(counts[v1::SEARCH_SOURCE_MAPPINGS]) + " made from the mappings");
+  if (has_records)
+    parts.push_back(SearchCount(counts[v1::SEARCH_SOURCE_QUERY_INSIGHTS]) + " from Query Insights");
+  parts.push_back(Count(static_cast<size_t>(comparison.writes_size()) -
+                            CountOf(comparison.writes(), v1::COMPARISON_RESULT_NOT_COMPARED),
+                        "write"));
+  return "Compared: " + ListInWords(parts) + "." +
+         (has_records ? "" : " Query Insights has recorded none.") +
+         (file.empty() ? " To compare your application's searches, add --searches FILE." : "");
+}
+
+void AppendComparison(Lines& out, const v1::RehearseResponse& all, const std::string& file,
+                      const View& view) {
+  const v1::RehearsalComparison& comparison = all.comparison();
+  const auto say = [&](const std::string& text) {
+    AppendWrapped(out, Sanitize(text), 0, Tone::kPlain, view);
+  };
+  const auto list = [&](const std::string& heading, v1::ComparisonResult result) {
+    if (CountOf(comparison.searches(), result) + CountOf(comparison.writes(), result) == 0) return;
+    out.emplace_back(heading, Tone::kBold);
+    AppendRequests(out, comparison, result, view);
+  };
+  // Otherwise the findings say why nothing was compared.
+  if (!all.indexes().empty() && !all.place().current_version().empty() &&
+      std::ranges::count(all.findings(), "node", &v1::RehearsalFinding::subject) == 0) {
+    list("Different on " + Sanitize(all.place().version()) + ":", v1::COMPARISON_RESULT_DIFFERENT);
+    if (comparison.score_factor() > 0) {
+      say("Scores change, typically by a factor of " +
+          (std::ostringstream() << std::setprecision(2) << comparison.score_factor()).str() +
+          ". Check min_score, and code that reads _score.");
+    }
+    say(ComparedInWords(comparison, file));
+    list("Not compared:", v1::COMPARISON_RESULT_NOT_COMPARED);
+    say("A rehearsal does not test speed, logins or permissions.");
+  }
+  for (const std::string& sentence : comparison.left_out()) say(sentence);
+}
+
 }  // namespace
 
-Lines RenderRehearsal(const v1::RehearseResponse& all, const View& view) {
+Lines RenderRehearsalStep(const std::string& cluster, const v1::RehearseResponse& step,
+                          const View& view) {
+  constexpr int kSecondsColumn = 56;
+  const v1::RehearsalPlace& place = step.place();
+  Lines out;
+  if (step.has_place()) {
+    AppendWrapped(
+        out,
+        Sanitize("Rehearse " + cluster + ": " + Versions(place.current_version(), place.version()) +
+                 ", on " + (place.copy() ? "a copy of its data" : "snapshot " + place.snapshot()) +
+                 ". Search stays up."),
+        0, Tone::kBold, view);
+    out.emplace_back();
+  }
+  if (step.has_took()) {
+    const std::string took = std::to_string((ToMillis(step.took()).count() + 500) / 1000) + " s";
+    out.push_back(Line("  ")
+                      .Add("✔", Tone::kGood)
+                      .Add(" " + Sanitize(step.text()) + " ")
+                      .To(kSecondsColumn - DisplayWidth(took))
+                      .Add(took, Tone::kDim));
+  } else if (!step.detail() || view.verbose) {
+    // Of a node that ended it holds lines of its log, which the ending has too.
+    out.emplace_back("  " + Sanitize(step.text().substr(0, step.text().find('\n'))));
+  }
+  if (step.has_place() && (!step.detail() || view.verbose)) {
+    out.emplace_back("  image " + Sanitize(place.image()) + " on " + Sanitize(place.host()) +
+                     ", container " + Sanitize(place.container()));
+  }
+  return out;
+}
+
+std::string RehearsalInWords(const v1::RehearseResponse& all) {
+  const std::string version = Sanitize(all.place().version());
+  const v1::RehearsalComparison& comparison = all.comparison();
+  const auto failed =
+      std::ranges::count(all.indexes(), v1::REHEARSAL_VERDICT_FAILED, &v1::RehearsedIndex::verdict);
+  if (failed > 0) return version + " could not open " + IndexCount(static_cast<int>(failed));
+  const auto finding = std::ranges::find(all.findings(), true, &v1::RehearsalFinding::fails);
+  if (finding != all.findings().end())
+    return Sanitize(finding->subject() + ": " +
+                    finding->text().substr(0, finding->text().find('\n')));
+  const size_t differing = CountOf(comparison.searches(), v1::COMPARISON_RESULT_DIFFERENT);
+  const size_t compared = differing + CountOf(comparison.searches(), v1::COMPARISON_RESULT_SAME);
+  std::vector<std::string> parts;
+  if (const size_t rejected = CountOf(comparison.writes(), v1::COMPARISON_RESULT_DIFFERENT);
+      rejected > 0)
+    parts.push_back(version + " rejects writes to " + IndexCount(static_cast<int>(rejected)));
+  if (differing > 0) {
+    parts.push_back(std::to_string(differing) + " of " + SearchCount(compared) +
+                    (differing == 1 ? " differs on " : " differ on ") + version);
+  }
+  if (!parts.empty()) return Joined(parts, ", and ");
+  const std::string opens = version + " opens " + IndexCount(all.indexes_size());
+  if (!all.place().has_current_version()) return opens + ", but no search was compared";
+  if (all.verdict() != v1::REHEARSAL_VERDICT_PASSED)
+    return opens + ", but none of the searches in the file could be compared";
+  return opens +
+         (CountOf(comparison.writes(), v1::COMPARISON_RESULT_SAME) > 0 ? " and accepts writes"
+                                                                       : "") +
+         (compared == 0 ? "; there was nothing to search"
+                        : "; " + SearchCount(compared) + " gave the same results");
+}
+
+Lines RenderRehearsal(const v1::RehearseResponse& all, const std::string& file, const View& view) {
   Table table({"INDEX", "CREATED BY", "IN " + Sanitize(all.place().version()), "HEALTH",
                "DOCUMENTS", "LIVE"});
   for (const v1::RehearsedIndex& index : all.indexes()) {
@@ -37,7 +188,11 @@ Lines RenderRehearsal(const v1::RehearseResponse& all, const View& view) {
                Line(passed ? std::to_string(index.documents()) : ""),
                Line(index.has_live_documents() ? std::to_string(index.live_documents()) : "")});
   }
-  Lines out = table.Render();
+  Lines out{Line()};
+  if (view.verbose || !all.place().has_current_version()) Append(out, table.Render());
+  for (const v1::LeftIndex& left : all.place().left_alone())
+    out.emplace_back("- " + Sanitize(left.name()) + " is skipped: " + Sanitize(left.reason()),
+                     Tone::kDim);
   for (const v1::RehearsedIndex& index : all.indexes()) {
     if (index.verdict() == v1::REHEARSAL_VERDICT_PASSED) continue;
     out.push_back(Line("✖ index " + Sanitize(index.name()), Tone::kBad)
@@ -53,6 +208,7 @@ Lines RenderRehearsal(const v1::RehearseResponse& all, const View& view) {
     AppendText(out, finding.text(), view);
     AppendRemedy(out, finding.remedy(), view);
   }
+  AppendComparison(out, all, file, view);
   return out;
 }
 

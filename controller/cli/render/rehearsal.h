@@ -7,9 +7,15 @@
 
 namespace drover::cli {
 
-// A table of the indexes; then each that did not come up, and each finding, with the node's own
-// words and what to do. `all` holds what the whole stream said.
-Lines RenderRehearsal(const v1::RehearseResponse& all, const View& view);
+// One message of the stream.
+Lines RenderRehearsalStep(const std::string& cluster, const v1::RehearseResponse& step,
+                          const View& view);
+
+// All messages, merged. `file` has the given searches, if there are any.
+Lines RenderRehearsal(const v1::RehearseResponse& all, const std::string& file, const View& view);
+
+// The result in one clause.
+std::string RehearsalInWords(const v1::RehearseResponse& all);
 
 }  // namespace drover::cli
 

@@ -43,9 +43,9 @@ TEST_F(RehearseTest, APassIsSaidWithEachIndex) {
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
   EXPECT_THAT(result.out, AllOf(HasSubstr("IN 3.8.0"), HasSubstr("logs"), HasSubstr("green"),
                                 HasSubstr("1713"), HasSubstr("1800")));
-  EXPECT_THAT(result.err,
-              AllOf(HasSubstr("drover-rehearsal-ab12"),
-                    HasSubstr(".opendistro_security is skipped"), HasSubstr("passed: 3.8.0")));
+  EXPECT_THAT(result.out, AllOf(HasSubstr(".opendistro_security is skipped"),
+                                HasSubstr("No search or write was compared")));
+  EXPECT_THAT(result.err, AllOf(HasSubstr("drover-rehearsal-ab12"), HasSubstr("passed: 3.8.0")));
   EXPECT_EQ(rehearsals_.asked.cluster(), "search");
   EXPECT_EQ(rehearsals_.asked.sample(), 2U);
 }
@@ -71,6 +71,16 @@ TEST_F(RehearseTest, WhatDoesNotComeUpIsSaidWithItsWordsAndRemedy) {
       AllOf(HasSubstr("index old, created by 1.3.20"), HasSubstr("cannot restore index [old]"),
             HasSubstr("remedy: drover index reindex search old"), HasSubstr("! setting odd")));
   EXPECT_THAT(result.err, HasSubstr("failed: 3.8.0"));
+}
+
+TEST_F(RehearseTest, AsksBeforeAFullCopy) {
+  rehearsals_.steps.back().set_full_copy_bytes(12'000'000'000);
+  const Result asked = Run({"rehearse", "search", "--to", "3.8.0"});
+  EXPECT_EQ(asked.exit, Exit::kError);
+  EXPECT_THAT(asked.err, HasSubstr("a full copy of 12"));
+  EXPECT_FALSE(rehearsals_.asked.full_copy());
+  Run({"rehearse", "search", "--to", "3.8.0", "--yes"});
+  EXPECT_TRUE(rehearsals_.asked.full_copy());
 }
 
 TEST_F(RehearseTest, PassesOnWhatWasTyped) {
@@ -100,6 +110,63 @@ TEST_F(RehearseTest, EachRefusalHasItsExitCode) {
   const Result left = Run({"rehearse", "search", "--to", "3.8.0"});
   EXPECT_EQ(left.exit, Exit::kAborted);
   EXPECT_THAT(left.err, HasSubstr("the controller will remove"));
+}
+
+class RehearsedUpgradeTest : public CliTest {
+ protected:
+  RehearsedUpgradeTest() {
+    plan_.set_id("7f3c9a1e");
+    plan_.set_cluster("search-prod");
+    plan_.set_kind(v1::ROLLOUT_KIND_UPGRADE);
+    plan_.set_from_version("2.17.1");
+    plan_.set_to_version("2.19.1");
+    plan_.set_startable(true);
+    rollouts_.create_plan = [this](const auto& request, auto& response) {
+      created_ = request;
+      *response.mutable_plan() = plan_;
+      return grpc::Status::OK;
+    };
+    rollouts_.start = [this](const auto& request, auto&) {
+      started_ = request.plan_id();
+      return grpc::Status::OK;
+    };
+  }
+
+  v1::Plan plan_;
+  v1::CreatePlanRequest created_;
+  std::string started_;
+};
+
+TEST_F(RehearsedUpgradeTest, OnlyAPassedComparisonOrAWaiverLetsARehearsedUpgradeStart) {
+  std::vector<std::string> command = {"upgrade", "search-prod", "--to",
+                                      "2.19.1",  "--yes",       "--rehearse"};
+  v1::RehearseResponse& end = rehearsals_.steps.emplace_back();
+  end.set_verdict(v1::REHEARSAL_VERDICT_PASSED);
+  EXPECT_EQ(Run(command).exit, Exit::kRefused) << "it has compared nothing";
+  end.mutable_place()->set_current_version("2.17.1");
+  rehearsals_.status = {grpc::StatusCode::UNAVAILABLE, "the host is gone"};
+  EXPECT_EQ(Run(command).exit, Exit::kRefused);
+  rehearsals_.status = grpc::Status::OK;
+  end.set_verdict(v1::REHEARSAL_VERDICT_FAILED);
+  end.mutable_comparison()->add_searches()->set_result(v1::COMPARISON_RESULT_DIFFERENT);
+  EXPECT_TRUE(Has(Run(command).err, "1 of 1 search differs"));
+  EXPECT_EQ(started_, "");
+
+  command.insert(command.end(), {"--waive", "rehearsal", "--reason", "known"});
+  command.emplace_back("--detach");
+  EXPECT_EQ(Run(command).exit, Exit::kOk);
+  EXPECT_EQ(created_.waive_size(), 0);
+  EXPECT_EQ(rehearsals_.asked.waive_reason(), "known");
+  EXPECT_EQ(started_, "7f3c9a1e");
+}
+
+TEST_F(RehearsedUpgradeTest, APlanForAnotherMinorVersionNamesTheRehearsal) {
+  plan_.add_members()->add_roles("data");
+  const std::vector<std::string> command = {"upgrade", "search-prod", "--to", "2.19.1",
+                                            "--dry-run"};
+  EXPECT_TRUE(Has(Run(command).out, "drover rehearse search-prod --to 2.19.1"));
+  plan_.set_from_version("2.19.0");
+  EXPECT_FALSE(Has(Run(command).out, "rehearse"));
 }
 
 }  // namespace
