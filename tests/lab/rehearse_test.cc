@@ -29,7 +29,7 @@ class RehearseTest : public RollTest {
   // `drover rehearse` of the cluster, under way; `log` names what it prints into.
   static Daemon Begin(const std::string& log) {
     return {{Program("drover"), "--address", "unix://" + LabHome() + "/drover/control.sock",
-             "rehearse", "clean", "--to", "2.19.1"},
+             "rehearse", "clean", "--to", "2.19.1", "--snapshot", "one", "-v"},
             LabHome() + "/rehearsal-" + log + ".log"};
   }
 
@@ -70,11 +70,11 @@ TEST_F(RehearseTest, FindsAnIndexOfOneThreeBeforeThreeEightDoes) {
 
   const Outcome early = Drover({"rehearse", "aged", "--to", "3.8.0"});
   EXPECT_EQ(early.exit_code, kRefused) << early.Text();
-  EXPECT_THAT(early.Text(), HasSubstr("drover snapshot create aged"));
+  EXPECT_THAT(early.Text(), HasSubstr("drover index reindex aged seed-01")) << "on a copy";
 
-  ASSERT_NO_FATAL_FAILURE(Must({"snapshot", "create", "aged"}));
+  ASSERT_NO_FATAL_FAILURE(Must({"snapshot", "create", "aged", "--name", "one"}));
   const json before = Call("GET", "/_cluster/settings?flat_settings=true");
-  const Outcome found = Drover({"rehearse", "aged", "--to", "3.8.0"});
+  const Outcome found = Drover({"rehearse", "aged", "--to", "3.8.0", "--snapshot", "one", "-v"});
   std::cout << found.err << found.out;
   EXPECT_EQ(found.exit_code, kRefused) << found.Text();
   EXPECT_THAT(found.Text(), AllOf(HasSubstr("index seed-01, created by 1.3.20"),
@@ -89,7 +89,8 @@ TEST_F(RehearseTest, FindsAnIndexOfOneThreeBeforeThreeEightDoes) {
   // The remedy is one.
   ASSERT_NO_FATAL_FAILURE(Must({"index", "reindex", "aged", "seed-01", "seed-02", "--yes"}));
   ASSERT_NO_FATAL_FAILURE(Must({"snapshot", "create", "aged", "--name", "anew"}));
-  const Outcome again = Drover({"rehearse", "aged", "--to", "3.8.0", "--all-indices"});
+  const Outcome again =
+      Drover({"rehearse", "aged", "--to", "3.8.0", "--all-indices", "--snapshot", "anew"});
   std::cout << again.err << again.out;
   EXPECT_EQ(again.exit_code, 0) << again.Text();
   EXPECT_THAT(again.Text(), AllOf(HasSubstr("snapshot anew"), HasSubstr("passed: 3.8.0"),
@@ -103,9 +104,9 @@ class LongRehearseTest : public RehearseTest {};
 TEST_F(LongRehearseTest, PassesAndLeavesNothingBehindInAnyEnding) {
   ASSERT_NO_FATAL_FAILURE(Bring("clean", "2.17.1", {"2.19.1"}, {"--style", "plain"}));
   AddIndex(".hidden-state", 2);
-  ASSERT_NO_FATAL_FAILURE(Must({"snapshot", "create", "clean"}));
+  ASSERT_NO_FATAL_FAILURE(Must({"snapshot", "create", "clean", "--name", "one"}));
 
-  const Outcome passed = Drover({"rehearse", "clean", "--to", "2.19.1"});
+  const Outcome passed = Drover({"rehearse", "clean", "--to", "2.19.1", "--snapshot", "one", "-v"});
   std::cout << passed.err << passed.out;
   EXPECT_EQ(passed.exit_code, 0) << passed.Text();
   EXPECT_THAT(passed.out, testing::ContainsRegex("seed-01 +2.17.1 +✔ opened +green +200 +200"));
