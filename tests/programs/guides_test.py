@@ -24,6 +24,7 @@ def command_lines(page):
 
 def complaint(words):
     with tempfile.TemporaryDirectory() as home:
+        Path(home, "shop.txt").write_text("GET /_search\n")  # --searches reads it with the command line
         done = subprocess.run([BIN / "drover", "--context=unknown", *words], cwd=home, env={"HOME": home}, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=30, check=False)
     return "" if done.returncode == 0 or PARSED.match(done.stderr) else done.stderr
