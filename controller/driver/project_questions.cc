@@ -134,7 +134,8 @@ Questions QuestionsFor(const rollout::ClusterSpec& spec, const ObserveOptions& o
     if (host == nullptr || !host->connected) continue;
     fleet::ProjectQuestion& question = questions[{member.host, member.project}];
     AskAboutMember(member, *host, options, world.cluster, &question);
-    if (options.request.repair || (options.preflight && rollout::MayAwaitElection(world)))
+    if (options.request.repair || options.data_versions ||
+        (options.preflight && rollout::MayAwaitElection(world)))
       question.diagnosed_services.push_back(member.service);
   }
   const bool upgrades = options.request.MovesCompanions() && !options.request.repair;

@@ -1,5 +1,7 @@
 #include "controller/rollout/observe_options.h"
 
+#include <algorithm>
+
 #include "controller/rollout/identity.h"
 #include "controller/rollout/rollback/undo_plan.h"
 
@@ -26,6 +28,14 @@ ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout) {
   if (rollout.phase != Phase::kRolling && !plan.undo && options.images) {
     options.version = ParseVersion(plan.from_version);
   }
+  // Somebody else may have returned the nodes to the old version, and started only some of them.
+  const auto serves_old = [](const MemberState& m) {
+    return !m.NewImageRan() && !m.node.stopped();
+  };
+  options.data_versions = plan.StopsAll() && plan.ChangesVersion() && !plan.undo &&
+                          !plan.request.repair &&
+                          std::ranges::any_of(rollout.members, serves_old) &&
+                          std::ranges::any_of(rollout.members, &MemberState::NewImageRan);
   options.identity = IdentityOf(rollout);
   options.inventory = options.count = observe.with_inventory;
   if (plan.undo && observe.with_hosts) options.returning = plan.members;

@@ -41,8 +41,9 @@ struct ObserveOptions {
   // The oldest version in the cluster, if the caller knows it: then the hosts are asked while the
   // cluster is, and not after it.
   std::optional<Version> version = std::nullopt;
-  std::string home = {};    // with `version`: the nodes' path.home
-  std::string backup = {};  // with `returning`: the name of the data that they get back
+  std::string home = {};       // with `version`: the nodes' path.home
+  std::string backup = {};     // with `returning`: the name of the data that they get back
+  bool data_versions = false;  // with `hosts`: ServiceView::node
 };
 
 ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout);

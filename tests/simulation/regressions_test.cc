@@ -296,6 +296,13 @@ TEST(Regression, AReturnDoesNotStopANodeAsItJoinsWithALastCopy) {
     NodeOutOfMemory host=2)");
 }
 
+TEST(Regression, NodesThatAnotherControllerHasReturnedGetNewBackups) {
+  ExpectNoViolation(R"(seed=10100002082 companions=2 full_stop
+    SecondController at=16494
+    EngineDown host=2 at=17187 lasts=38500
+    NodeFillsDisk host=2)");
+}
+
 TEST(Regression, AReturnDoesNotStopTheOnlyCopyOfANewIndex) {
   ExpectNoViolation(R"(seed=8500002088 restart no_repository clients
     CallsSlow at=32461 lasts=22631

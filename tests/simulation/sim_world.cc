@@ -118,6 +118,14 @@ rollout::World SimReach::Fetch(const rollout::ObserveOptions& options, const std
       if (!options.images) image.paths.clear();
     }
   }
+  for (const auto& host : around_.hosts) {
+    const auto project = world.projects.find({host->name(), host->project()});
+    if (!options.data_versions || project == world.projects.end()) continue;
+    for (rollout::ServiceView& service : project->second.services) {
+      if (service.name == host->service())
+        service.node = std::make_shared<const rollout::NodeFacts>(host->Facts());
+    }
+  }
   if (!error.empty()) return world;
   if (!options.repository) world.repository = {};
   if (options.gate) {

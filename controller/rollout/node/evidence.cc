@@ -1,5 +1,6 @@
 #include "controller/rollout/node/evidence.h"
 
+#include "controller/model/node_facts.h"
 #include "controller/model/version.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/node/failing.h"
@@ -23,10 +24,11 @@ bool MayHaveBackup(const Engine& e, int i) {
   return was_requested || e.member(i).backup.taken();
 }
 
-// OpenSearch refuses data that a newer version has opened, so the new image has not opened it.
-void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
+// The old version serves, or its host says that it wrote the data last. OpenSearch refuses data
+// that a newer version has opened, so the new image has not opened it.
+void NoteOldData(Engine& e, int i, const ContainerView& container, bool serves) {
   MemberState& m = e.member(i);
-  m.node.OldVersionServes(container.id);
+  serves ? m.node.OldVersionServes(container.id) : m.node.BackupRestored(container.id);
   if (e.plan().EditsFiles()) m.node.FileMayHaveChanged();
   m.crashed = false;
   m.version = e.plan().from_version;
@@ -36,8 +38,10 @@ void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
   if (MayHaveBackup(e, i)) e.r().backups.NodeMayHaveRun();
   if (!NewImageRan(e.r())) e.r().snapshot.outdated = true;
   e.Say("member.old_volume",
-        e.planned(i).name + " serves on " + m.version +
-            " again, started by somebody else; the new version has not changed its data",
+        e.planned(i).name +
+            (serves ? " serves on " + m.version + " again, started by somebody else"
+                    : " has a container of " + m.version + " again") +
+            "; the new version has not changed its data",
         i);
 }
 
@@ -94,12 +98,17 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
   if (node == nullptr && !runs && e.r().phase == Phase::kPaused && IsUnfinished(m)) {
     m.node.FoundDown();
   }
+  if (container && !runs && m.NewImageRan() && !e.plan().request.repair && service.node &&
+      e.plan().ChangesVersion() && service.node->version == e.plan().from_version &&
+      HasOldImage(planned, *container)) {
+    NoteOldData(e, i, *container, /*serves=*/false);
+  }
   if (node == nullptr || !runs) return;
   m.node.FoundRunning();
   const bool old_image = container->image != planned.to_image || HasOldImage(planned, *container);
   if (m.NewImageRan() && e.plan().ChangesVersion() && old_image &&
       node->version == e.plan().from_version) {
-    NoteOldVersionServes(e, i, *container);
+    NoteOldData(e, i, *container, /*serves=*/true);
   }
 }
 
