@@ -102,7 +102,8 @@ const Result& Owner::Type(const std::string& command, const std::function<bool()
   last_command = command;
   if (const std::string version = OptionOf(command, "--to"); !version.empty()) target_ = version;
   last_result = Run(command, during);
-  if (command.starts_with("drover rollout close")) {
+  if (command.starts_with("drover rollout close") ||
+      absl::StrContains(last_result.output, "shard allocation is still restricted")) {
     std::ranges::copy_if(PrintedCommands(last_result.output), std::back_inserter(left_by_close_),
                          [](const std::string& one) { return IsRequest(one); });
   }

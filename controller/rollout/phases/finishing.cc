@@ -8,6 +8,7 @@
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/model/node_files.h"
+#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
@@ -192,6 +193,29 @@ void AddRedIndexes(Engine& e, const ClusterObservation& cluster) {
   }
 }
 
+// What has come back with data that a repair has started or a rollback has restored.
+void AddRestoredState(Engine& e, const ClusterObservation& cluster) {
+  const Plan& plan = e.plan();
+  const auto allocation = cluster.persistent_settings.find(kAllocation);
+  if ((plan.request.repair || plan.undo) && allocation != cluster.persistent_settings.end() &&
+      allocation->second != "all") {
+    e.r().outcome.push_back(
+        "shard allocation is still restricted to " + allocation->second +
+        "; to lift that: " + PutClusterSettings("persistent", {{kAllocation, std::nullopt}}));
+  }
+  // The empty cluster has generated a key, which its manager keeps in memory (ml-commons#5166).
+  const auto has_credentials = [](const IndexView& index) {
+    return index.name == ".plugins-ml-connector" || index.name == ".plugins-ml-model";
+  };
+  if (plan.undo && plan.undo->tier == 3 && !plan.Reverts() &&
+      std::ranges::any_of(cluster.indices, has_credentials)) {
+    e.r().outcome.push_back(
+        "ML Commons cannot decrypt the credentials of its connectors until the nodes have "
+        "restarted, and loses any that you save before. To restart them: drover restart " +
+        plan.spec.name);
+  }
+}
+
 // `versions` is what is not as it should be.
 void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   // What the repository's look has said, which is not repeated.
@@ -216,6 +240,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   AddFilesToCommit(e);
   AddFileDowngrades(e, world);
   e.steps().report(e, world);
+  AddRestoredState(e, world.cluster);
   e.r().outcome.insert(e.r().outcome.end(), repository.begin(), repository.end());
 }
 

@@ -67,12 +67,6 @@ void ReportRepair(Engine& e, const World& world) {
     problems.push_back({Join(shards.reasons, 3) +
                         "; for the reason and your choices: drover repair " + e.plan().spec.name});
   }
-  const auto allocation = cluster.persistent_settings.find(kAllocation);
-  if (allocation != cluster.persistent_settings.end() && allocation->second != "all") {
-    e.r().outcome.push_back(
-        "shard allocation is still restricted to " + allocation->second +
-        "; to lift that: " + PutClusterSettings("persistent", {{kAllocation, std::nullopt}}));
-  }
   std::vector<std::string> missing = e.plan().stored_indexes;
   std::map<std::string, uint64_t> counts;
   for (const IndexView& index : cluster.indices) {

@@ -284,6 +284,18 @@ TEST(SilentClusterTest, Issue32ResumeStartsTheNodeBehindTheOnlyEndpoint) {
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
 }
 
+TEST(RollbackOutcomeTest, NamesWhatHasComeBackWithTheData) {
+  Harness upgrade = Finished(FullStop());
+  for (HostView& host : upgrade.world.hosts) host.projects = {Project(upgrade.world, host.name)};
+  const auto outcome = [&upgrade](int tier) {
+    return Joined(Finished(Back(upgrade, *UndoOf(upgrade, tier))).rollout().outcome, "\n");
+  };
+  EXPECT_THAT(outcome(3), ::testing::Not(HasSubstr("ML Commons")));
+  upgrade.world.cluster.indices.front().name = ".plugins-ml-connector";
+  EXPECT_THAT(outcome(3), HasSubstr("ML Commons cannot decrypt"));
+  EXPECT_THAT(outcome(2), ::testing::Not(HasSubstr("ML Commons")));
+}
+
 }  // namespace
 
 }  // namespace drover::rollout::testing
