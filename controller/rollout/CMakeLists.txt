@@ -22,6 +22,7 @@ drover_room(drover_planning
     checks/checks.cc
     checks/companion_hosts.cc
     checks/containers.cc
+    checks/demo_certificates.cc
     checks/file_targets.cc
     checks/image_edits.cc
     checks/mounts.cc

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/demo_certificates.h"
 
 namespace drover::rollout {
 namespace {
@@ -53,6 +54,19 @@ Finding RunP13(const CheckInput& in) {
   if (!from || !to) {
     return Block("the nodes' version cannot be read (GET _nodes)",
                  "check that the nodes are reachable");
+  }
+  if (ReplacesDemoCa(*from, *to, in.spec, in.world)) {
+    const std::string fact = "the nodes use the demo certificates, and " + to->ToString() +
+                             " has another demo CA (security#3268), so ";
+    if (in.request.strategy != Strategy::kFull && in.spec.members.size() > 1) {
+      return Block(fact + "its first node could not join",
+                   "use --strategy full, or first mount certificates that both versions use");
+    }
+    if (!in.spec.tls.ca.empty()) {
+      return Block(
+          fact + "Drover would not trust the upgraded nodes",
+          "append the root-ca.pem of the new image to " + in.spec.tls.ca + ", and add --waive P13");
+    }
   }
   if (in.request.strategy == Strategy::kFull) {
     return Pass("in a full-cluster restart, the two versions never run together");

@@ -6,6 +6,7 @@
 #include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/demo_certificates.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/recreate.h"
 #include "controller/rollout/engine.h"
@@ -216,9 +217,7 @@ Finding LackOfAdminCertificate(const Plan& plan, const World& world) {
   std::string remedy =
       "add --admin-certificate FILE --admin-key FILE, or run the command on a terminal. Its "
       "subject is in plugins.security.authcz.admin_dn";
-  const bool is_demo = std::ranges::any_of(world.cluster.endpoints, [](const EndpointView& one) {
-    return one.certificate_issuer.find("Example Com Inc. Root CA") != std::string::npos;
-  });
+  const bool is_demo = ServesDemoCertificates(world.cluster);
   for (const PlannedMember& member : plan.members) {
     const ServiceView* service = world.Service(member.host, member.project, member.service);
     if (!is_demo || service == nullptr || !service->container) continue;
@@ -258,6 +257,14 @@ Finding NewClusterForms(const Plan& plan, const World& world) {
   }
   if (const Problem problem = BootstrapProblem(plan, world); !problem.empty()) {
     return Block(problem.what, problem.remedy);
+  }
+  const auto from = ParseVersion(plan.from_version), to = ParseVersion(plan.Target());
+  if (from && to && ReplacesDemoCa(*from, *to, plan.spec, world)) {
+    return Block("the nodes use the demo certificates, and " + plan.Target() +
+                     " rejects the admin certificate of " + plan.from_version +
+                     " (security#3268), so it could not restore the snapshot",
+                 "roll back from the volume backups with --tier 2, or first mount certificates "
+                 "that both versions use");
   }
   if (LacksAdminCertificate(plan.spec)) return LackOfAdminCertificate(plan, world);
   return Pass("every cluster manager can bootstrap a new cluster");

@@ -296,6 +296,24 @@ TEST(RollbackOutcomeTest, NamesWhatHasComeBackWithTheData) {
   EXPECT_THAT(outcome(2), ::testing::Not(HasSubstr("ML Commons")));
 }
 
+TEST(RollbackValidationTest, TheSnapshotCannotBeRestoredAcrossTheChangeOfTheDemoCa) {
+  Harness upgrade = Finished(FullStop());
+  Plan plan = *Back(upgrade, *UndoOf(upgrade, 3)).rollout().plan;
+  World world = testing::HealthyWorld();
+  world.cluster.endpoints.emplace_back().certificate_issuer = "CN=Example Com Inc. Root CA";
+  const auto is_refused = [&] {
+    return std::ranges::any_of(RunUndoChecks(plan, world), [](const CheckResult& check) {
+      return check.verdict == Verdict::kBlock &&
+             check.evidence.find("security#3268") != std::string::npos;
+    });
+  };
+  for (auto& [place, project] : world.projects)
+    project.services[0].environment["cluster.initial_cluster_manager_nodes"] = "os-1,os-2,os-3";
+  EXPECT_FALSE(is_refused());
+  plan.request.to_version = "2.9.0";
+  EXPECT_TRUE(is_refused());
+}
+
 }  // namespace
 
 }  // namespace drover::rollout::testing

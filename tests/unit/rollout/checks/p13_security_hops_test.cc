@@ -64,5 +64,24 @@ TEST(P13Test, WithoutThePluginItIsNoMatterAndUnknownIsNoPass) {
   ExpectNotChecked(Hop(world, "2.13.0"), "is not known");
 }
 
+TEST(P13Test, TheDemoCertificatesCannotBeRolledAcrossTwoTen) {
+  World world = Secured("2.9.0");
+  ExpectPasses(Hop(world, "2.19.1"), "both versions");
+  world.cluster.endpoints.emplace_back().certificate_issuer = "CN=Example Com Inc. Root CA";
+  ExpectBlocks(Hop(world, "2.19.1"), "could not join");
+  PlanRequest full = To("2.19.1");
+  full.strategy = Strategy::kFull;
+  ClusterSpec spec = HealthySpec();
+  spec.tls.ca.clear();
+  ExpectPasses(RunOne("P13", world, spec, full), "full-cluster restart");
+  spec.tls.ca = "/etc/drover/root-ca.pem";
+  ExpectBlocks(RunOne("P13", world, spec, full), "would not trust");
+  for (auto& [place, project] : world.projects) {
+    project.services[0].container->mounts.emplace_back().destination =
+        "/usr/share/opensearch/config/root-ca.pem";
+  }
+  ExpectPasses(Hop(world, "2.19.1"), "both versions");
+}
+
 }  // namespace
 }  // namespace drover::rollout
