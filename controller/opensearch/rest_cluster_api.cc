@@ -144,8 +144,9 @@ class RestClusterApi final : public ClusterApi {
 
   void AddOperations(rollout::ClusterObservation* seen) override {
     const StatusOr<RestAnswer> answer = client_.Call(
-        {.path = "/_stats/indexing?level=shards&expand_wildcards=all&forbid_closed_indices=false&"
-                 "filter_path=indices.*.shards.*.routing.primary,"
+        {.path = "/_stats/indexing,docs?level=shards&expand_wildcards=all&"
+                 "forbid_closed_indices=false&filter_path=indices.*.shards.*.routing.primary,"
+                 "indices.*.shards.*.docs.count,"
                  "indices.*.shards.*.seq_no.max_seq_no,"
                  "indices.*.shards.*.indexing.index_total,"
                  "indices.*.shards.*.indexing.delete_total"});

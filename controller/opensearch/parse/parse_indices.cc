@@ -120,7 +120,7 @@ void AddIndexOperations(const nlohmann::json& stats, std::vector<IndexView>& ind
   for (IndexView& index : indices) {
     const nlohmann::json& shards = At(by_name, {index.name.c_str(), "shards"});
     if (!index.open || !shards.is_object()) continue;
-    uint64_t ever = 0, since = 0;
+    uint64_t ever = 0, since = 0, documents = 0;
     int primaries = 0;
     for (const auto& [number, copies] : shards.items()) {
       for (const nlohmann::json& copy : copies) {
@@ -131,11 +131,13 @@ void AddIndexOperations(const nlohmann::json& stats, std::vector<IndexView>& ind
             std::max<int64_t>(0, Integer(At(copy, {"seq_no", "max_seq_no"})) + 1));
         since += Unsigned(At(copy, {"indexing", "index_total"})) +
                  Unsigned(At(copy, {"indexing", "delete_total"}));
+        documents += Unsigned(At(copy, {"docs", "count"}));
       }
     }
     if (primaries != index.shards) continue;
     index.operations = ever;
     index.new_operations = since;
+    if (!index.docs) index.docs = documents;  // a gate has not asked
   }
 }
 

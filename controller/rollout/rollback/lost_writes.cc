@@ -28,21 +28,46 @@ auto FindIndex(const std::map<std::string, uint64_t>& at_stop, const IndexView& 
   return next != at_stop.end() && next->first.starts_with(index.name + "/") ? next : at_stop.end();
 }
 
+// Beside the counts of operations. No index name has a '#'.
+constexpr char kDocumentsKey[] = "#documents/";
+
+// At a node's start, Security Analytics rewrites its hundreds of built-in documents. A client
+// changes a few, or their number. Dashboards can import over all of its objects.
+bool IsRewrittenAtStart(const IndexView& index, uint64_t writes, const OperationCounts& at_stop,
+                        size_t nodes) {
+  constexpr uint64_t kFewestDocuments = 20;
+  const auto before = at_stop.find(kDocumentsKey + index.name);
+  return before != at_stop.end() && index.docs == before->second &&
+         !index.name.starts_with(".kibana") && before->second >= kFewestDocuments &&
+         2 * writes >= before->second && writes <= before->second * nodes;
+}
+
+struct IndexWrites {
+  uint64_t count = 0;
+  bool at_start = false;  // by a plugin
+};
+
 // By index name, for those that have changed.
-OperationCounts WritesByIndex(OperationCounts at_stop, const ClusterObservation& cluster) {
-  OperationCounts writes;
+std::map<std::string, IndexWrites> WritesByIndex(OperationCounts at_stop,
+                                                 const ClusterObservation& cluster) {
+  std::map<std::string, IndexWrites> writes;
   for (const IndexView& index : cluster.indices) {
     if (!CountsAsWritten(index)) continue;
     const uint64_t now = *index.operations;
     const auto before = FindIndex(at_stop, index);
     if (before == at_stop.end()) {
-      writes[index.name] = std::max<uint64_t>(1, now);
+      writes[index.name].count = std::max<uint64_t>(1, now);
       continue;
     }
-    if (now != before->second) writes[index.name] = now > before->second ? now - before->second : 1;
+    if (now != before->second) {
+      const uint64_t count = now > before->second ? now - before->second : 1;
+      writes[index.name] = {count, IsRewrittenAtStart(index, count, at_stop, cluster.nodes.size())};
+    }
     at_stop.erase(before);
   }
-  for (const auto& [gone, operations] : at_stop) ++writes[gone.substr(0, gone.find('/'))];
+  for (const auto& [gone, operations] : at_stop) {
+    if (!gone.starts_with(kDocumentsKey)) ++writes[gone.substr(0, gone.find('/'))].count;
+  }
   return writes;
 }
 
@@ -72,6 +97,19 @@ std::string OperationsKey(const IndexView& index) {
   return index.uuid.empty() ? index.name : index.name + "/" + index.uuid;
 }
 
+void AddDocumentCounts(const ClusterObservation& cluster, OperationCounts* counts) {
+  for (const IndexView& index : cluster.indices) {
+    if (CountsAsWritten(index) && !IsUserIndex(index.name) && index.docs)
+      (*counts)[kDocumentsKey + index.name] = *index.docs;
+  }
+}
+
+void KeepDocumentCounts(const OperationCounts& from, OperationCounts* to) {
+  for (const auto& entry : from) {
+    if (entry.first.starts_with(kDocumentsKey)) to->insert(entry);
+  }
+}
+
 std::optional<uint64_t> WrittenSince(const OperationCounts& at_stop,
                                      const ClusterObservation& cluster) {
   const auto is_counted = [](const IndexView& index) { return index.operations.has_value(); };
@@ -84,7 +122,8 @@ std::optional<uint64_t> WrittenSince(const OperationCounts& at_stop,
   };
   if (std::ranges::any_of(cluster.indices, has_lost_its_count)) return std::nullopt;
   uint64_t written = 0;
-  for (const auto& [index, writes] : WritesByIndex(at_stop, cluster)) written += writes;
+  for (const auto& [index, writes] : WritesByIndex(at_stop, cluster))
+    written += writes.at_start ? 0 : writes.count;
   return written;
 }
 
@@ -93,8 +132,10 @@ std::string DescribeSystemWrites(const OperationCounts& at_stop,
   std::vector<std::string> parts;
   for (const auto& [index, writes] : WritesByIndex(at_stop, cluster)) {
     if (IsUserIndex(index)) continue;
-    parts.push_back(std::to_string(writes) + (writes == 1 ? " write in " : " writes in ") + index +
-                    DescribeMigration(index, at_stop, cluster));
+    parts.push_back(std::to_string(writes.count) +
+                    (writes.count == 1 ? " write in " : " writes in ") + index +
+                    (writes.at_start ? " (not counted: they look like a plugin's at its start)"
+                                     : DescribeMigration(index, at_stop, cluster)));
   }
   return parts.empty() ? "" : Join(parts, kMostNamedIndexes) + ", by a client or a plugin";
 }

@@ -115,6 +115,10 @@ void CountLoss(const Rollout& rollout, const UsableBackups& backups,
     way->loss = "no loss of documents in open indexes: no client has written since " +
                 Stopped(rollout, backups) +
                 "; any later change to mappings, settings or closed indexes is lost";
+    const std::string own = cluster != nullptr && backups.operations && !never_served
+                                ? DescribeSystemWrites(*backups.operations, *cluster)
+                                : "";
+    if (!own.empty()) way->loss += ", and so are " + own;
   } else if (const std::string named = DescribeSystemWrites(*backups.operations, *cluster);
              !named.empty()) {
     way->loss = "loses " + std::to_string(*written) +

@@ -68,6 +68,11 @@ std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObserva
 
 // Whether a rollback counts operations on the index as lost: all but known logs and locks count.
 bool CountsAsWritten(const IndexView& index);
+// The counts at a stop also have the documents of each system index, by which a plugin's writes at
+// its start are told from a client's.
+void AddDocumentCounts(const ClusterObservation& cluster, std::map<std::string, uint64_t>* counts);
+void KeepDocumentCounts(const std::map<std::string, uint64_t>& from,
+                        std::map<std::string, uint64_t>* to);
 
 // "NAME/UUID", so that an index that was deleted and created again counts as a new one.
 std::string OperationsKey(const IndexView& index);

@@ -221,5 +221,29 @@ TEST(LossTest, APauseDuringTheLastObservationStopsNothing) {
   EXPECT_EQ(h.most_down, 0U);
 }
 
+TEST(LossTest, APluginThatRewritesItsDocumentsAtItsStartIsNamedButNotCounted) {
+  const auto written = [](const std::string& name, uint64_t operations, uint64_t documents) {
+    ClusterObservation cluster;
+    cluster.nodes.resize(2);
+    IndexView& index = cluster.indices.emplace_back();
+    index.name = name;
+    index.docs = 400;
+    index.operations = 400;
+    std::map<std::string, uint64_t> at_stop = {{name, 400}};
+    AddDocumentCounts(cluster, &at_stop);
+    index.operations = 400 + operations;
+    index.docs = documents;
+    EXPECT_EQ(DescribeSystemWrites(at_stop, cluster).empty(), name == "logs");
+    return WrittenSince(at_stop, cluster);
+  };
+  const std::string types = ".opensearch-sap-log-types-config";
+  EXPECT_EQ(written(types, 800, 400), 0U);
+  EXPECT_EQ(written(types, 401, 401), 401U) << "a user has added a log type";
+  EXPECT_EQ(written(types, 1, 400), 1U);
+  EXPECT_EQ(written(types, 801, 400), 801U);
+  EXPECT_EQ(written(".kibana_1", 400, 400), 400U);
+  EXPECT_EQ(written("logs", 400, 400), 400U);
+}
+
 }  // namespace
 }  // namespace drover::rollout
