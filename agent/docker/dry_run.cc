@@ -103,6 +103,9 @@ HttpAnswer DryRun::Write(const HttpRequest& request) {
       AddEndpointFields(network, body["EndpointConfig"], &preview_.fields);
     return {200, "{}"};
   }
+  // Compose 5.8 runs pre_stop hooks first. It skips them if the container does not run.
+  if (!created && path.ends_with("/exec"))
+    return {409, ErrorJson("the container is not running, as far as Drover's dry run goes")};
   // Compose 1.x stops and renames the old container first.
   const bool prepares =
       path.ends_with("/stop") || path.ends_with("/rename") || request.method == "DELETE";

@@ -228,6 +228,7 @@ TEST_F(EngineGuardTest, ADryRunOnlyCreatesAndRemovesItsStandIn) {
   rules_.dry_run_image = "sha256:abc";
   Open();
   Ask("POST", "/v1.41/volumes/create", R"({"Name":"v2"})");
+  EXPECT_EQ(Ask("POST", "/v1.41/containers/old/exec", "{}").status_code, 409);
   Ask("POST", "/v1.41/containers/old/stop");
   Ask("POST", "/v1.41/containers/create?name=x", R"({"HostConfig":{"Binds":["v2:/data:ro"]}})");
   Ask("POST", "/v1.41/networks/shop/connect", R"({"Container":"new"})");
