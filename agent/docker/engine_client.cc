@@ -140,7 +140,9 @@ class EngineClient final : public Engine {
         api_.Get("/images/" + reference + "/json?manifests=1", ApiVersion::kOwn));
     StatusOr<ImageDetail> image = ParseImage(text);
     const StatusOr<EngineInfo> info = Info();
-    if (image.ok() && info.ok() && info->image_dir != info->root_dir) image->bytes *= kUnpacked;
+    // Before Engine 28, the containerd store reports no manifests, and only the packed size.
+    if (image.ok() && image->manifests.empty() && info.ok() && info->image_dir != info->root_dir)
+      image->bytes *= kUnpacked;
     return image;
   }
 

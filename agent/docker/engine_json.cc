@@ -174,9 +174,14 @@ ImageDetail ToImage(const json& object) {
   result.environment = Texts(Object(object, "Config"), "Env");
   result.user = Text(Object(object, "Config"), "User");
   result.last_tagged = ParseEngineTime(Text(Object(object, "Metadata"), "LastTagTime"));
+  // "Size" is only that of the packed layers before Engine 29.8.
+  int64_t total = 0;
   for (const json& manifest : Object(object, "Manifests")) {
-    if (Flag(manifest, "Available")) result.manifests.push_back(Text(manifest, "ID"));
+    if (!Flag(manifest, "Available")) continue;
+    result.manifests.push_back(Text(manifest, "ID"));
+    total = std::max(total, Number(Object(manifest, "Size"), "Total"));
   }
+  if (total > 0) result.bytes = static_cast<uint64_t>(total);
   if (!Text(object, "Os").empty())
     result.platform = Text(object, "Os") + "/" + Text(object, "Architecture");
   return result;

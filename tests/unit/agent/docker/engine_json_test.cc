@@ -110,5 +110,14 @@ TEST(EngineJson, APullErrorMayBeOnlyInErrorDetail) {
             Internal("no space"));
 }
 
+TEST(EngineJsonTest, AnImageInTheContainerdStoreHasTheSizeOfItsManifest) {
+  EXPECT_EQ(ParseImage(R"({"Id":"a","Size":10,"Manifests":[
+      {"ID":"m","Available":true,"Size":{"Content":10,"Total":30}},
+      {"ID":"n","Available":false,"Size":{"Total":99}}]})")
+                .value()
+                .bytes,
+            30U);
+}
+
 }  // namespace
 }  // namespace drover::agent
