@@ -30,6 +30,13 @@ FieldPath PortField(const std::string& address, const std::string& host_port,
 // The order of a list matters only in a command.
 void AddListFields(const FieldPath& path, json list, ContainerFields* fields) {
   const std::string& name = path.back();
+  // From 2.33.1, Compose sends CAP_IPC_LOCK for ipc_lock.
+  for (json& entry : list) {
+    if (name != "CapAdd" && name != "CapDrop") break;
+    std::string capability = FieldText(entry);
+    for (char& c : capability) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    entry = capability.substr(capability.starts_with("CAP_") ? 4 : 0);
+  }
   if (name != "Cmd" && name != "Entrypoint" && name != "Test") std::sort(list.begin(), list.end());
   for (const json& entry : list) {
     const std::string text = FieldText(entry);

@@ -119,5 +119,13 @@ TEST(EngineJsonTest, AnImageInTheContainerdStoreHasTheSizeOfItsManifest) {
             30U);
 }
 
+TEST(EngineJsonTest, BothFormsOfACapabilityAreTheSame) {
+  const auto fields = [](const std::string& list) {
+    return ParseContainer(R"({"Id":"a","HostConfig":{"CapAdd":)" + list + "}}").value().fields;
+  };
+  EXPECT_EQ(fields(R"(["ipc_lock","CHOWN"])"), fields(R"(["CAP_CHOWN","CAP_IPC_LOCK"])"));
+  EXPECT_NE(fields(R"(["CHOWN"])"), fields(R"(["CAP_IPC_LOCK"])"));
+}
+
 }  // namespace
 }  // namespace drover::agent
