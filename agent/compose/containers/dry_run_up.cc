@@ -1,6 +1,10 @@
 #include "agent/compose/containers/dry_run_up.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
+
+#include "common/base/files.h"
 
 namespace drover::agent {
 
@@ -41,6 +45,14 @@ StatusOr<ContainerPreview> GuardedCompose::DryRunUp(const ProjectPlace& place,
   }
   Status failure = FailureOf("the dry run of Compose for " + service, result);
   if (!result.ok() || result->timed_out || result->canceled) return failure;
+  const auto has_jobs = [](const std::string& file) {
+    return RE2::PartialMatch(ReadFile(file).value_or(""), "(?m)^jobs:");
+  };
+  if (!failure.ok() && std::ranges::any_of(place.files, has_jobs)) {
+    failure = Annotate(failure,
+                       "Compose registers scheduled jobs over gRPC, which Drover's socket does not "
+                       "pass on; move the project's jobs to another project");
+  }
   if (!guarded.guard->used()) {
     return FailedPrecondition(
         "Compose sent no request to Drover's socket in the dry run" +

@@ -1,4 +1,5 @@
 // Compares a service's whole container with the one that Compose would create after Drover's edit.
+#include <re2/re2.h>
 #include <unistd.h>
 #include <algorithm>
 #include <iterator>
@@ -183,7 +184,15 @@ Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const Rea
       LayerDifferences({container, *next, rules, startup, config->services.at(name).configs,
                         options.deadline.value_or(SteadyTime::max())},
                        parts_.engine);
-  if (!files.ok()) return Annotate(files.status(), "the writable layer could not be read");
+  if (!files.ok()) {
+    const bool is_faulty = RE2::FullMatch(parts_.engine->Info().value_or(EngineInfo()).version,
+                                          R"(29\.(5\.[1-9]\d*|[67]\.\d+|8\.[01]))");
+    return Annotate(files.status(),
+                    std::string("the writable layer could not be read") +
+                        (is_faulty ? " (Docker Engine 29.5.1 to 29.8.1 cannot do that beside some "
+                                     "mounted files, moby#53716; install a newer one)"
+                                   : ""));
+  }
   AddDifferences(std::move(files->differences), service);
   // Nothing is gained by keeping a container that the Engine cannot start.
   service->mutable_comparison()->set_may_have_edits(files->may_have_edits &&
