@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <re2/re2.h>
+#include <sched.h>
 #include <algorithm>
 #include <array>
 #include <climits>
@@ -50,6 +51,12 @@ pid_t StartRestic(std::vector<std::string> arguments,
   ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
   ::dup2(output, STDOUT_FILENO);
   ::dup2(output, STDERR_FILENO);
+  // restic tests a young lock of its own host by sending SIGHUP to that process ID, which may be
+  // another program's or from a container. Under another host name, only a lock's age counts.
+  constexpr std::string_view kOtherHost = "drover-unlock";
+  if (arguments.back() == "unlock" &&
+      (::unshare(CLONE_NEWUTS) != 0 || ::sethostname(kOtherHost.data(), kOtherHost.size()) != 0))
+    ::_exit(127);
   if (::chdir(directory.c_str()) == 0) ::execve(argv[0], argv.data(), envp.data());
   ::_exit(127);
 }
@@ -112,7 +119,10 @@ Status Repository::RunOnce(std::vector<std::string> arguments, const std::string
   if (pid < 0) return FileFailure(program_, "started");
   std::vector<std::string> said;  // the first lines, and the last
   const auto on_line = [&](std::string line) {
-    const json message = json::parse(line, nullptr, /*allow_exceptions=*/false);
+    json message = json::parse(line, nullptr, /*allow_exceptions=*/false);
+    // Before 0.17, that is text.
+    if (command == "version" && line.starts_with("restic "))
+      message = {{"version", line.substr(7)}};
     if (message.contains("message")) {
       line = message.at("message");
     } else if (message.contains("item") && message.contains("error")) {
@@ -157,8 +167,19 @@ Status Repository::Run(const std::vector<std::string>& arguments, const std::str
       Emit("say", "Another restic command has locked the repository. Waiting for up to " +
                       FormatDuration(kLockWait) + "…");
     if (tries > 0) std::this_thread::sleep_for(kLockPoll);
-    RunOnce({"unlock"}, "/", nullptr).IgnoreError();  // only removes stale locks
+    if (tries == 0) RunOnce({"unlock"}, "/", nullptr).IgnoreError();
   }
+}
+
+std::optional<std::pair<int, int>> Repository::Version() const {
+  std::optional<std::pair<int, int>> version;
+  RunOnce({"version"}, "/", [&version](const json& message) {
+    std::pair<int, int> read;
+    if (message.is_object() && RE2::PartialMatch(message.value("version", ""), R"(^(\d+)\.(\d+))",
+                                                 &read.first, &read.second))
+      version = read;
+  }).IgnoreError();
+  return version;
 }
 
 Status Repository::Restore(const std::string& id, const std::string& filter,
@@ -167,11 +188,7 @@ Status Repository::Restore(const std::string& id, const std::string& filter,
                                         "--no-lock", "--target=.", filter};
   // From 0.17.1, it removes the attributes that the snapshot lacks, which SELinux denies for its
   // labels. Only from 0.18 can it leave them alone.
-  int major = 0, minor = 0;
-  DROVER_RETURN_IF_ERROR(Run({"version"}, "/", [&](const json& message) {
-    RE2::PartialMatch(message.value("version", ""), R"(^(\d+)\.(\d+))", &major, &minor);
-  }));
-  if (std::pair(major, minor) >= std::pair(0, 18)) arguments.emplace_back("--exclude-xattr=*");
+  if (Version() >= std::pair(0, 18)) arguments.emplace_back("--exclude-xattr=*");
   Status status = Run(arguments, directory);
   if (Message(status).find("xattr.") == std::string::npos) return status;
   return FailedPrecondition(
@@ -189,6 +206,10 @@ Status Repository::Check() const {
 }
 
 StatusOr<std::vector<Snapshot>> Repository::List(bool lock) const {
+  if (const auto version = Version(); version && *version < std::pair(0, 14)) {
+    return FailedPrecondition("restic 0." + std::to_string(version->second) +
+                              " is too old; install restic 0.14 or later");
+  }
   std::vector<Snapshot> all;
   const auto add = [&all](const json& list) {
     if (!list.is_array()) return;

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/base/status.h"
@@ -38,7 +39,7 @@ class Repository {
         transfer_limit_(transfer_limit) {}
 
   // Runs `restic --json` in `directory`. It can use the terminal, and ends with this process. It
-  // removes stale locks, and waits for others.
+  // removes locks that are older than 30 minutes, and waits for others.
   [[nodiscard]] Status Run(const std::vector<std::string>& arguments,
                            const std::string& directory = "/",
                            const OnMessage& on_message = nullptr) const;
@@ -56,6 +57,9 @@ class Repository {
   [[nodiscard]] Status Check() const;
 
  private:
+  // Its first two numbers; no value if it does not say.
+  [[nodiscard]] std::optional<std::pair<int, int>> Version() const;
+
   std::string program_;
   std::map<std::string, std::string> variables_;
   std::optional<Millis> transfer_limit_;

@@ -81,7 +81,9 @@ class LongRepositoryTest(ResticCase):
         holder = self.hold_lock()
         holder.kill()
         holder.wait()
-        self.assertNotIn("Waiting", self.ends(0, upload))
+        # Its process may as well be in a container, so the lock is the owner's to remove.
+        threading.Timer(8, run, [self.restic_command("unlock")]).start()
+        self.ends(0, upload, "Waiting")
 
         max((self.disk / "repository/data").glob("*/*"), key=lambda pack: pack.stat().st_size).unlink()
         self.ends(PROBLEMS, upload, "restic check", "damaged")

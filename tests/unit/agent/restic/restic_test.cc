@@ -80,11 +80,22 @@ TEST_F(ResticTest, PlansOnlyFilesThatDifferAndShowsWhereALinkLeads) {
   EXPECT_EQ(kept.size(), 1U);
 }
 
-TEST_F(ResticTest, RemovesAStaleLock) {
+TEST_F(ResticTest, RefusesAVersionThatCannotCheckAnUpload) {
+  const auto list = [this](const std::string& version) {
+    return Fake("[ $2 != version ] || echo 'restic " + version + " compiled with go'")
+        .List(false)
+        .status();
+  };
+  EXPECT_THAT(Message(list("0.12.1")), HasSubstr("restic 0.12 is too old"));
+  EXPECT_TRUE(list("0.14.0").ok());
+}
+
+TEST_F(ResticTest, UnlocksUnderAnotherHostName) {
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root";
   const std::string lock = Write("lock", "");
   const Repository locked =
-      Fake("[ $2 != unlock ] || exec /bin/rm " + lock + "\n[ -e " + lock +
-           " ] || exit 0\necho 'repository is already locked by PID 7'; exit 1");
+      Fake("[ $2/$(/bin/uname -n) != unlock/drover-unlock ] || exec /bin/rm " + lock + "\n[ -e " +
+           lock + " ] || exit 0\necho 'repository is already locked by PID 7'; exit 1");
   EXPECT_TRUE(locked.Run({"backup"}).ok());
 }
 
