@@ -31,9 +31,9 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
       validator_({&catalog_, parts.policy, parts.clock, &files_}),
       runner_({parts.engine, &catalog_, parts.clock, &validator_, &images_, &files_, &stops_,
                &starts_, &volumes_, &trials_, parts.engine_wait, parts.proc}),
-      image_inspector_(
-          {parts.engine, parts.policy,
-           [this](const std::string& image) { return images_.PullFor(image, {}, {}); }}),
+      image_inspector_({parts.engine, parts.policy,
+                        [this](const std::string& image) { return images_.PullFor(image, {}, {}); },
+                        parts.state_dir}),
       edits_({parts.engine, &catalog_, parts.policy, parts.may_replace}),
       comparer_({parts.engine, parts.compose, &catalog_, &guarded_, &mounts_, parts.proc}),
       projects_({parts.engine, &catalog_, parts.policy, &mounts_, &image_inspector_, &edits_,

@@ -23,6 +23,7 @@ class ImageInspector {
     Engine* engine = nullptr;
     PolicyFile* policy = nullptr;
     std::function<Status(const std::string& reference)> pull;
+    std::string state_dir = {};
   };
 
   explicit ImageInspector(Parts parts) : parts_(std::move(parts)) {}

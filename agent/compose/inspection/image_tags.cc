@@ -1,10 +1,14 @@
 #include "agent/compose/inspection/image_tags.h"
 
+#include <filesystem>
+
 #include "agent/compose/project/cli_credentials.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
 #include "agent/registry/registry_proxy.h"
 #include "agent/registry/tag_search.h"
+#include "common/base/files.h"
+#include "common/crypto/crypto.h"
 #include "common/rpc/proto_time.h"
 
 namespace drover::agent {
@@ -52,14 +56,26 @@ StatusOr<Time> FindBuildTime(const TagSearch& search) {
 
 }  // namespace
 
-StatusOr<v1::ImageTags> ListTags(const v1::ListTags& query, Engine& engine, const Policy& policy) {
+Time FirstBuildTime(const std::string& state_dir, const std::string& image, Time built_at) {
+  const std::string path = state_dir + "/build-times/" + crypto::Sha256Hex(image);
+  const Time first = ParseTime(ReadFile(path).value_or("")).value_or(Time::max());
+  if (first <= built_at) return first;
+  std::error_code error;
+  std::filesystem::create_directory(state_dir + "/build-times", error);
+  // Without it, a rebuild only delays the release.
+  WriteFileAtomically(path, FormatTime(built_at)).IgnoreError();
+  return built_at;
+}
+
+StatusOr<v1::ImageTags> ListTags(const v1::ListTags& query, Engine& engine, const Policy& policy,
+                                 const std::string& state_dir) {
   DROVER_ASSIGN_OR_RETURN(const ImageReference image, ParseImageReference(query.image()));
   DROVER_RETURN_IF_ERROR(policy.AllowsImage(query.image()));
   v1::ImageTags result;
   if (query.age_only()) {
     DROVER_ASSIGN_OR_RETURN(const Time built_at, AskRegistries(image, engine, &FindBuildTime));
-    *result.mutable_age() =
-        ToDuration(std::chrono::duration_cast<Millis>(SystemClock().Now() - built_at));
+    *result.mutable_age() = ToDuration(std::chrono::duration_cast<Millis>(
+        SystemClock().Now() - FirstBuildTime(state_dir, query.image(), built_at)));
     return result;
   }
   const StatusOr<FoundTags> found = query.host_only() ? NotFound("the image is built on the host")

@@ -10,7 +10,11 @@ namespace drover::agent {
 
 // Uses the host's images if no registry answers or offers the repository. A registry that refuses
 // or fails is an error, because it may have newer tags.
-StatusOr<v1::ImageTags> ListTags(const v1::ListTags& query, Engine& engine, const Policy& policy);
+StatusOr<v1::ImageTags> ListTags(const v1::ListTags& query, Engine& engine, const Policy& policy,
+                                 const std::string& state_dir);
+
+// The earliest that this agent has seen for the image. OpenSearch rebuilds its newest tags monthly.
+Time FirstBuildTime(const std::string& state_dir, const std::string& image, Time built_at);
 
 }  // namespace drover::agent
 

@@ -121,7 +121,7 @@ StatusOr<ImageDetail> ImageInspector::InspectOrPull(const v1::InspectProject& qu
 }
 
 StatusOr<v1::ImageTags> ImageInspector::ListTags(const v1::ListTags& query) {
-  return agent::ListTags(query, *parts_.engine, *parts_.policy->Current());
+  return agent::ListTags(query, *parts_.engine, *parts_.policy->Current(), parts_.state_dir);
 }
 
 // What its registry says of an image that is not here.
