@@ -190,6 +190,9 @@ Exit UpgradeUnattended(Session& session, const SeveralArgs& given) {
   v1::ListClustersResponse selected;
   if (const grpc::Status status = FetchSettledClusters(session, args, selected); !status.ok())
     return ReportFailures(session, {FailedCall(session, status)});
+  if (selected.clusters().empty() && !args.choice.empty())
+    return ReportFailures(session,
+                          {{Exit::kError, "no cluster is selected; see drover cluster ls"}});
   session.set_watch_deadline(std::chrono::steady_clock::now() + session.Patience(kLongestRun));
   RunFailures failures =
       args.choice.empty() ? UpgradeOneCluster(session, args) : UpgradeSelected(session, args);

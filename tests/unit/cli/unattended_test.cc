@@ -232,5 +232,11 @@ TEST_F(UnattendedTest, PruneAsksAndADryRunChangesNothing) {
   EXPECT_THAT(clusters_.removed, ElementsAre("gone"));
 }
 
+TEST_F(UnattendedTest, WithoutAClusterNothingIsCurrent) {
+  const Result result = Run({"upgrade", "--all", "--to", "patch", "--unattended"});
+  EXPECT_EQ(result.exit, Exit::kError);
+  EXPECT_THAT(result.err, HasSubstr("failed: no cluster is selected"));
+}
+
 }  // namespace
 }  // namespace drover::cli
