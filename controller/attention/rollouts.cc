@@ -40,7 +40,17 @@ std::vector<const pb::Hold*> OwnHolds(const pb::Rollout& rollout) {
   return holds;
 }
 
-void AddPause(const pb::Rollout& rollout, Result* result) {
+// The rollout has not seen that. Its offer of a rollback describes the nodes as it left them.
+bool WasUpgradedByHand(const Cluster& cluster, const pb::Rollout& rollout) {
+  return rollout.kind() == pb::ROLLOUT_KIND_UPGRADE &&
+         rollout.from_version() != rollout.to_version() &&
+         HasReached(cluster, rollout.to_version(), ToTime(rollout.wait().since())) &&
+         std::ranges::any_of(rollout.members(), [&rollout](const pb::MemberProgress& node) {
+           return node.version() != rollout.to_version();
+         });
+}
+
+void AddPause(const Cluster& cluster, const pb::Rollout& rollout, Result* result) {
   std::vector<std::string> reasons;
   const pb::Hold* approval = nullptr;
   bool failed = false;
@@ -67,6 +77,13 @@ void AddPause(const pb::Rollout& rollout, Result* result) {
   }
   ItemText text = TextOf(rollout, "", predicate, Joined(reasons, "; "));
   text.next_steps = rollout.next_steps();
+  if (WasUpgradedByHand(cluster, rollout)) {
+    text.reason += "\nSince then, every node has been started on " + cluster.sample->version + ".";
+    for (pb::Action& step : text.next_steps) {
+      if (step.purpose() == pb::ACTION_PURPOSE_ROLL_BACK)
+        step.set_cost("may lose writes; its plan counts them");
+    }
+  }
   AddItem(kind, severity, text, ToTime(rollout.wait().since()), result);
 }
 
@@ -227,7 +244,8 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
   const bool paused =
       rollout.state() == pb::ROLLOUT_STATE_PAUSED || rollout.state() == pb::ROLLOUT_STATE_RESTORING;
   // An overdue drain has one item for its host.
-  if (paused && rollout.drain().state() != pb::DRAIN_STATE_OVERDUE) AddPause(rollout, result);
+  if (paused && rollout.drain().state() != pb::DRAIN_STATE_OVERDUE)
+    AddPause(cluster, rollout, result);
   if (rollout.state() == pb::ROLLOUT_STATE_RESTORING) AddStuckCleanup(rollout, state.now, result);
   if (rollout.state() == pb::ROLLOUT_STATE_FAILED) AddFailure(state, cluster, rollout, result);
   if (paused || rollout.has_ended_at()) {
