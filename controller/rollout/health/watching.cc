@@ -123,7 +123,11 @@ std::string HowToStart(const PlannedMember& node, const ContainerReports& report
   const auto found = reports.find(Place({node.host, node.project, node.service, ""}));
   if (found == reports.end()) return "";
   const std::optional<ContainerView>& container = found->second;
-  if (!container || (!IsDown(*container) && container->state != "paused")) return "";
+  if (!container) {
+    return " (run on " + node.host + ", in the directory of project " + node.project +
+           ": docker compose up -d " + ShellWord(node.service) + ")";
+  }
+  if (!IsDown(*container) && container->state != "paused") return "";
   return " (run on " + node.host + ": docker " + (IsDown(*container) ? "start " : "unpause ") +
          ShellWord(container->name) + ")";
 }

@@ -226,6 +226,15 @@ TEST(WatchingTest, ALaterFailureKeepsTheNextNodeOnTheOldVersionAndIsRetriedFirst
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
 }
 
+TEST(WatchingTest, ANodeWhoseContainerWasRemovedGetsACommand) {
+  Harness h = WatchedUpgrade();
+  RunTo(h, "os-2", MemberStep::kDone);
+  Strike(h, "os-2", {Cause::kNone, State::kStopped, false, {.state = "exited", .exit_code = 143}});
+  h.members.at("os-2").container.reset();
+  RunFor(h, Millis(35'000));
+  EXPECT_THAT(h.rollout().wait.value_or(Wait()).reason, HasSubstr("docker compose up -d "));
+}
+
 TEST(WatchingTest, ALostProbeAndARestartByTheOwnerAreNoFailures) {
   Harness h = WatchedUpgrade();
   RunTo(h, "os-2", MemberStep::kDone);
