@@ -220,7 +220,6 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   if (!uncounted.empty()) {
     lines.push_back("not compared: documents of " + Join(uncounted) + ": there is no count from " +
                     (counted_before ? "now" : "before"));
-    if (before.empty()) return lines;
   }
   uint64_t sum_before = 0, sum_now = 0;
   for (const auto& [index, docs] : before) {
@@ -233,7 +232,8 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   const std::string sums =
       "documents: " + std::to_string(sum_before) + " before, " + std::to_string(sum_now) + " now";
   if (lines.empty()) SummarizeDocuments(e, now);
-  lines.push_back(lines.empty() ? Routine(e, sums) : sums);
+  if (uncounted.empty() || !before.empty())
+    lines.push_back(lines.empty() ? Routine(e, sums) : sums);
   if (deleted > 0)
     lines.push_back("documents in the indexes that clients deleted: " + std::to_string(deleted));
   return lines;
