@@ -110,6 +110,12 @@ Exit Rehearse(Session& session, const RehearseArgs& given) {
     v1::Plan plan;
     const grpc::Status planned = CreatePlan(session, local::WithDefaults(session, upgrade), plan);
     if (!planned.ok()) return session.Fail(planned);
+    if (ChangesNothing(plan) || plan.to_version() == plan.from_version()) {
+      for (const std::string& note : plan.target_notes()) session.Say(Sanitize(note));
+      session.Fail("nothing was rehearsed: --to " + args.to + " allows no release newer than " +
+                   Sanitize(plan.from_version()));
+      return Exit::kRefused;
+    }
     AimAtTarget(plan, args);
   }
   v1::RehearseResponse all;

@@ -169,5 +169,15 @@ TEST_F(RehearsedUpgradeTest, APlanForAnotherMinorVersionNamesTheRehearsal) {
   EXPECT_FALSE(Has(Run(command).out, "rehearse"));
 }
 
+TEST_F(RehearsedUpgradeTest, ARangeWithoutANewerReleaseIsNoPass) {
+  Run({"rehearse", "search-prod", "--to", "2.19"});
+  EXPECT_EQ(rehearsals_.asked.to_version(), "2.19.1");
+  plan_.set_to_version("2.17.1");
+  plan_.set_changed(false);
+  const Result result = Run({"rehearse", "search-prod", "--to", "2.11"});
+  EXPECT_EQ(result.exit, Exit::kRefused);
+  EXPECT_THAT(result.err, HasSubstr("no release newer than 2.17.1"));
+}
+
 }  // namespace
 }  // namespace drover::cli
