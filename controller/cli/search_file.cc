@@ -41,7 +41,10 @@ class SearchFileScanner {
       if (rest_.front() == '{') {
         DROVER_ASSIGN_OR_RETURN(item.text, TakeObject());
       } else {
-        item.text = Take(rest_.find_first_of("\n"));
+        // The body may begin on the same line.
+        const std::string_view line = rest_.substr(0, rest_.find('\n'));
+        const size_t body = line.find(" {");
+        item.text = Take(body < line.find(" #") && body < line.find(" //") ? body : line.size());
       }
       items.push_back(std::move(item));
     }
@@ -146,7 +149,12 @@ Status AddMultiSearch(std::span<const SearchFileItem> objects, const std::string
     std::string path = header.contains("index") ? "/" + HeaderValue(header["index"]) + "/" : target;
     path += endpoint + "?";
     for (const auto& [key, value] : header.items()) {
-      if (key != "index") path.append(key).append("=").append(HeaderValue(value)).append("&");
+      if (key == "index") continue;
+      std::string text = HeaderValue(value);
+      for (const auto& [plain, encoded] : {std::pair("%", "%25"), std::pair("&", "%26"),
+                                           std::pair("[+]", "%2B"), std::pair(";", "%3B")})
+        RE2::GlobalReplace(&text, plain, encoded);
+      path.append(key).append("=").append(text).append("&");
     }
     path.pop_back();
     AddGivenSearch(objects[0].line, path, objects[1].text, file);
@@ -156,10 +164,11 @@ Status AddMultiSearch(std::span<const SearchFileItem> objects, const std::string
 
 Status AddRequest(const SearchFileItem& request, std::span<const SearchFileItem> bodies,
                   SearchFile* file) {
-  static const RE2 line(R"(((?i)GET|POST|PUT|DELETE|HEAD|PATCH)\s+/?(.*?)(?:\s+(?:#|//).*)?\s*)");
+  static const RE2 line(
+      R"(((?i)GET|POST|PUT|DELETE|HEAD|PATCH)\s+(?:https?://[^/\s]+)?/?(.*?)(?:\s+(?:#|//).*)?\s*)");
   static const RE2 search(R"(([^?]*/)?(_m?search(?:/template)?|_count)/?(?:\?.*)?)");
   std::string method, url, target, endpoint;
-  if (!RE2::FullMatch(request.text, line, &method, &url) || url.find("://") < url.find('?')) {
+  if (!RE2::FullMatch(request.text, line, &method, &url)) {
     return ErrorAtLine(
         file->name, request.line,
         "expected a request such as GET /products/_search, a JSON body or a comment");
@@ -167,7 +176,7 @@ Status AddRequest(const SearchFileItem& request, std::span<const SearchFileItem>
   // Plugins have searches of their own.
   if (!RE2::FullMatch(url, search, &target, &endpoint) || target.starts_with("_plugins/") ||
       target.starts_with("_opendistro/")) {
-    ++file->other_requests;
+    file->skipped_lines.push_back(std::to_string(request.line));
     return OkStatus();
   }
   if (endpoint.starts_with("_m"))

@@ -13,7 +13,7 @@ namespace drover::cli {
 struct SearchFile {
   std::string name = {};  // empty if none was given
   std::vector<control::v1::GivenSearch> searches = {};
-  size_t other_requests = 0;
+  std::vector<std::string> skipped_lines = {};  // of the requests that are no searches
 };
 
 // INVALID_ARGUMENT names the file and the line.

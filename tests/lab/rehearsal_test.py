@@ -106,7 +106,7 @@ class OneNodeTest(RehearsalCase):
         before = self.snapshot()
         self.says(("rehearse", ".", "--to", "3.8", "--searches", str(self.searches)), REFUSED,
                   "shop.txt:5, books 3 hits before, no hits now", "parts, field code, wildcard K* 1 hit before, no hits now",
-                  "2 searches from", "shop.txt:12, gone it fails on the current version with 404", "skipped 1 other request")
+                  "2 searches from", "shop.txt:12, gone it fails on the current version with 404", "no search: line 10")
         self.assert_nothing_is_left()
         self.assertNotIn("min_score", self.drover("--local", "events").stdout + "".join(
             path.read_text() for path in self.state.rglob("*.log")))

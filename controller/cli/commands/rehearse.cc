@@ -82,10 +82,12 @@ Exit RunRehearsal(Session& session, const RehearseArgs& args, v1::RehearseRespon
   v1::RehearsalComparison& comparison = *all.mutable_comparison();
   if (!all.place().has_current_version() && comparison.left_out().empty())
     comparison.add_left_out("No search or write was compared: upgrade drover-controller.");
-  if (args.searches.other_requests > 0) {
-    comparison.add_left_out("Drover sends only the searches in " + args.searches.name +
-                            ", and has skipped " +
-                            Count(args.searches.other_requests, "other request") + ".");
+  if (const auto& lines = args.searches.skipped_lines; !lines.empty()) {
+    comparison.add_left_out(
+        (lines.size() == 1
+             ? "Skipped in " + args.searches.name + ", because it is no search: line "
+             : "Skipped in " + args.searches.name + ", because they are no searches: lines ") +
+        Joined(lines, ", ") + ".");
   }
   return Exit::kOk;
 }
