@@ -11,6 +11,7 @@
 #include "agent/compose/rehearsal/node_copy.h"
 #include "agent/docker/image_store.h"
 #include "common/base/log.h"
+#include "common/health/node_log.h"
 #include "common/rpc/proto_time.h"
 
 namespace drover::agent {
@@ -21,6 +22,7 @@ using std::chrono::steady_clock;
 constexpr char kRoom[] = "rehearsal";
 constexpr char kRehearsalPrefix[] = "drover-rehearsal-";
 constexpr uint32_t kLogLines = 40;
+constexpr Millis kRehearsalLogTimeout{15'000};
 constexpr size_t kMaxAnswer = 1024 * 1024;
 constexpr Millis kLongestCall{60'000};
 constexpr Millis kShortestLease{10'000};
@@ -292,16 +294,17 @@ StatusOr<v1::Rehearsal> Rehearsals::Look(const std::string& id) {
   if (detail.status().code() == StatusCode::kNotFound) return NotKnown(id);
   if (!detail.ok()) return detail.status();
   view.set_state(v1::REHEARSAL_STATE_RUNNING);
-  if (detail->state != "running") AddEnd(*detail, &view);
+  const auto log =
+      ReadRawLog(parts_.engine, *detail, Time{}, steady_clock::now() + kRehearsalLogTimeout)
+          .value_or(std::vector<std::string>());
+  // A plugin's thread can keep the process alive.
+  const bool hangs = health::HasFatalError(log) && !health::RootCause(log).empty();
+  if (detail->state == "running" && !hangs) return view;
+  view.set_state(v1::REHEARSAL_STATE_ENDED);
+  view.set_exit_code(detail->state == "running" ? -1 : detail->exit_code);
+  view.set_oom_killed(detail->oom_killed);
+  for (const std::string& line : ShowableMessages(*detail, log, kLogLines)) view.add_log(line);
   return view;
-}
-
-void Rehearsals::AddEnd(const ContainerDetail& detail, v1::Rehearsal* view) {
-  view->set_state(v1::REHEARSAL_STATE_ENDED);
-  view->set_exit_code(detail.exit_code);
-  view->set_oom_killed(detail.oom_killed);
-  for (const std::string& line : ReadLastLines(parts_.engine, detail, kLogLines))
-    view->add_log(line);
 }
 
 StatusOr<HttpAnswer> Rehearsals::CallWithin(Present& present, const std::string& container,

@@ -78,7 +78,6 @@ class Rehearsals {
                                   const ContainerCall& call, const CallLimits& limits);
   // The present one, its lease extended.
   StatusOr<std::shared_ptr<Present>> Find(const std::string& id);
-  void AddEnd(const ContainerDetail& detail, v1::Rehearsal* view);
   // Stops what prepares it and removes it.
   Status Remove(const std::shared_ptr<Present>& present);
   // Removes every container with the label but that of the rehearsal `but`; empty: each, and the

@@ -215,7 +215,9 @@ Found RehearsalRun::NodeEnded(const RehearsalView& view, pb::RehearseResponse* m
       AddIndex({}, version() + " cannot open an index of that version", message);
   }
   std::string text = view.oom_killed ? "it was killed for lack of memory"
-                                     : "it exited with exit code " + std::to_string(view.exit_code);
+                     : view.exit_code < 0
+                         ? "it hangs after a fatal error"
+                         : "it exited with exit code " + std::to_string(view.exit_code);
   const size_t first = view.log.size() > kLogLines ? view.log.size() - kLogLines : 0;
   for (size_t i = first; i < view.log.size(); ++i) text += "\n" + view.log[i];
   return Fail("node", text, message);
@@ -292,10 +294,10 @@ Found RehearsalRun::Boot(pb::RehearseResponse* message) {
     return Tell("the node of " + *reported + " is up", message);
   }
   if (Ticks::now() - since_ < limits_.boot) return Wait();
-  return Fail(
-      "node",
-      "no answer within " + FormatDuration(limits_.boot) + ": " + Message(reported.status()),
-      message);
+  return Fail("node",
+              "it did not answer within " + FormatDuration(limits_.boot) +
+                  "; to read its log, rehearse with --keep",
+              message);
 }
 
 Found RehearsalRun::Settle(pb::RehearseResponse* message) {

@@ -219,6 +219,17 @@ TEST_F(RehearsalsTest, ANodeThatEndsSaysWhatItSaid) {
   EXPECT_THAT(seen->rehearsal().log(), ElementsAre("started", "fatal: no"));
 }
 
+TEST_F(RehearsalsTest, ANodeThatHangsAfterAFatalErrorHasEnded) {
+  Run();
+  engine_.log =
+      "[2027-01-01T00:00:00,000][ERROR][o.o.b.OpenSearchUncaughtExceptionHandler] [n] uncaught "
+      "exception in thread [main]\norg.opensearch.bootstrap.StartupException: "
+      "SettingsException[unknown setting [a.b]]\n";
+  const v1::Rehearsal seen = Prepared();
+  EXPECT_EQ(seen.exit_code(), -1);
+  EXPECT_THAT(seen.log(), testing::Contains(HasSubstr("unknown setting")));
+}
+
 TEST_F(RehearsalsTest, WithoutItsControllerItIsRemoved) {
   Run();
   now_ += Millis(59'000);
