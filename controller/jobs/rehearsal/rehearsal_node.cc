@@ -124,7 +124,10 @@ class RestRehearsalNode final : public RehearsalNode {
     served.health = Text(At(state, {"status"}));
     // A search would only time out.
     if (served.health == "red") return served;
-    DROVER_ASSIGN_OR_RETURN(served.documents, CountDocuments(client_, name));
+    // With nested documents, as the cluster's own number is.
+    DROVER_ASSIGN_OR_RETURN(const json stats,
+                            Ask({.path = path + "/_stats/docs", .timeout = kQuick}));
+    served.documents = Unsigned(At(stats, {"_all", "primaries", "docs", "count"}));
     served.search_failure = Search(path);
     for (const auto& [key, value] : At(found, {name.c_str(), "settings"}).items()) {
       if (key.starts_with(kArchived)) served.archived.push_back(key.substr(sizeof(kArchived) - 1));

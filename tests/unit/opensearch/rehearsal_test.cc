@@ -101,7 +101,7 @@ TEST_F(RehearsalNodeTest, ARefusalHasTheNodesOwnWords) {
 }
 
 TEST_F(RehearsalNodeTest, CountsSearchesAndReadsArchivedSettings) {
-  wire_->answers["GET /logs/_count"] = {200, R"({"count":7})"};
+  wire_->answers["GET /logs/_stats/docs"] = {200, R"({"_all":{"primaries":{"docs":{"count":7}}}})"};
   wire_->answers["GET /_cluster/health/logs"] = {200, R"({"status":"green"})"};
   wire_->answers["GET /logs/_settings"] = {
       200, R"({"logs":{"settings":{"archived.index.odd":"1","index.codec":"default"}}})"};
