@@ -128,6 +128,10 @@ Exit Rehearse(Session& session, const RehearseArgs& given) {
   const Exit shown = session.Show(all, RenderRehearsal(all, args.searches.name, session.OutView()));
   if (shown != Exit::kOk) return shown;
   if (args.keep) {
+    if (all.place().copy()) {
+      session.Say("the node has no network; to query it: docker exec " +
+                  Sanitize(all.place().container()) + " curl -s localhost:9200");
+    }
     session.Say("the container is kept until the agent on " + Sanitize(all.place().host()) +
                 " restarts or another rehearsal starts there; to remove it now, run on that host: "
                 "docker rm -f -v " +

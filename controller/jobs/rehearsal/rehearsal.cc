@@ -349,6 +349,11 @@ StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequ
     plan.left_out.push_back("The sample leaves out " + std::to_string(others) +
                             " of the snapshot's indexes; add --all-indices for them.");
   }
+  if (plan.Compares() && std::ranges::any_of(plan.indices, [](const RehearsedIndex& index) {
+        return index.name.starts_with(".ds-");
+      }))
+    plan.left_out.emplace_back(
+        "Data streams are restored as plain indexes, so a search cannot name one.");
   DescribeNode(id, match, to, &plan);
   return plan;
 }
@@ -374,6 +379,12 @@ StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const RehearsalRequest& request,
   DROVER_RETURN_IF_ERROR(ChooseCopiedIndices(request, world.cluster, &plan));
   DROVER_RETURN_IF_ERROR(PlaceOn(match, request, &plan));
   plan.data_paths = DataPaths(*match.service, match.node);
+  if (MountOf(*match.service->container, plan.data_paths.front()) == nullptr) {
+    return FailedPrecondition("the data of " + match.Name() +
+                              " is not on a volume, so Drover cannot copy it; "
+                              "an upgrade needs one too: drover repair " +
+                              spec.name + " --move-data");
+  }
   plan.left_out_mounts = match.node->repo_paths;
   if (world.cluster.disk_threshold_enabled)
     plan.watermark = ParseWatermark(HighWatermarkOf(world.cluster));

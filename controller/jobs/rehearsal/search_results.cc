@@ -58,12 +58,16 @@ std::string ChangedHits(const json& before, const json& after) {
   const auto id = [](const json& hits, size_t i) {
     return i < hits.size() ? "ID " + Text(At(hits[i], {"_id"})) : "missing";
   };
+  const auto is_same = [](const json& one, const json& other) {
+    return At(one, {"_id"}) == At(other, {"_id"}) && At(one, {"_index"}) == At(other, {"_index"});
+  };
   for (size_t i = 0; i < std::max(before.size(), after.size()); ++i) {
-    if (id(before, i) != id(after, i))
-      return "hit " + std::to_string(i + 1) + " was " + id(before, i) + ", and is " + id(after, i) +
-             " now";
-    if (At(before[i], {"_index"}) != At(after[i], {"_index"}))
-      return "hit " + std::to_string(i + 1) + " is from another index now";
+    if (i < std::min(before.size(), after.size()) && is_same(before[i], after[i])) continue;
+    const bool is_reordered =
+        std::is_permutation(before.begin(), before.end(), after.begin(), after.end(), is_same);
+    return (is_reordered ? "the same hits in another order: hit " : "hit ") +
+           std::to_string(i + 1) + " was " + id(before, i) + ", and is " +
+           (id(before, i) == id(after, i) ? "from another index" : id(after, i)) + " now";
   }
   return "";
 }

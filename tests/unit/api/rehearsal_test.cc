@@ -233,6 +233,8 @@ class ComparingRehearsalTest : public RehearsalTest {
   ComparingRehearsalTest() {
     served_.coordinator.world.hosts[0].capabilities = {capability::kRehearsalCopy};
     request_.set_compare(true);
+    served_.coordinator.world.projects.at({"h1", "search"}).services[0].container->mounts = {
+        {"volume", "data", "", "/usr/share/opensearch/data"}};
     pb::GivenSearch& search = *request_.add_searches();
     search.set_name("shop.txt:1");
     search.set_path("/logs/_search?q=secret");

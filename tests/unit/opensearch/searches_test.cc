@@ -75,7 +75,7 @@ TEST(SearchResultsTest, TotalsAndOrderCountButScoresDoNot) {
   EXPECT_EQ(Changed(before, scaled), "");
   EXPECT_DOUBLE_EQ(ScoreFactor({200, before}, {200, scaled}), 0.5);
   EXPECT_EQ(Changed(before, hits("2", R"({"_id":"b"},{"_id":"a"})")),
-            "hit 1 was ID a, and is ID b now");
+            "the same hits in another order: hit 1 was ID a, and is ID b now");
   EXPECT_EQ(Changed(before, hits("2", R"({"_id":"a"})")), "hit 2 was ID b, and is missing now");
   EXPECT_EQ(Changed(before, hits("0", "")), "2 hits before, no hits now");
   EXPECT_EQ(Changed(hits("9", ""), hits(R"(5,"relation":"gte")", "")), "");
