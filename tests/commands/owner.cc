@@ -102,11 +102,13 @@ const Result& Owner::Type(const std::string& command, const std::function<bool()
   last_command = command;
   if (const std::string version = OptionOf(command, "--to"); !version.empty()) target_ = version;
   last_result = Run(command, during);
-  if (command.starts_with("drover rollout close") ||
-      absl::StrContains(last_result.output, "shard allocation is still restricted")) {
+  if (command.starts_with("drover rollout close")) {
     std::ranges::copy_if(PrintedCommands(last_result.output), std::back_inserter(left_by_close_),
                          [](const std::string& one) { return IsRequest(one); });
+    printed_by_close_ = left_by_close_;
   }
+  if (absl::StrContains(last_result.output, "send the requests that it printed again"))
+    left_by_close_ = printed_by_close_;
   if (has_succeeded_ && StartsWithAny(command, {"drover upgrade", "drover rollback"})) {
     const size_t length = transcript.size();
     const int exit = Run(command, nullptr).exit;

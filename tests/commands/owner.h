@@ -40,7 +40,8 @@ class Owner {
   Result Run(const std::string& command, const std::function<bool()>& during);
   void CarryOut(const std::string& instruction);
 
-  std::vector<std::string> left_by_close_;        // requests that the owner has been told to send
+  std::vector<std::string> left_by_close_;  // requests that the owner has been told to send
+  std::vector<std::string> printed_by_close_;
   bool has_succeeded_ = false;                    // as the last command says
   std::string target_ = simulation::kNewVersion;  // of the last upgrade
 };

@@ -202,6 +202,11 @@ void AddRestoredState(Engine& e, const ClusterObservation& cluster) {
     e.r().outcome.push_back(
         "shard allocation is still restricted to " + allocation->second +
         "; to lift that: " + PutClusterSettings("persistent", {{kAllocation, std::nullopt}}));
+    if (plan.undo) {
+      e.r().outcome.emplace_back(
+          "if you had closed a rollout before that backup, send the requests that it printed "
+          "again");
+    }
   }
   // The empty cluster has generated a key, which its manager keeps in memory (ml-commons#5166).
   const auto has_credentials = [](const IndexView& index) {
