@@ -91,7 +91,7 @@ class Router {
     const Nodes failed = Where([this](const auto& node) { return HasFailedOnUpgrade(node); });
     if (open_ == nullptr && failed.empty()) return {.step = RouteStep::kRepair};
     const Nodes stopped = Where([this](const NodeSituation& node) {
-      const bool is_kept_down = node.progress != nullptr && node.IsStoppedByRollout() &&
+      const bool is_kept_down = node.progress != nullptr && AwaitsRollout(node) &&
                                 (open_->plan->StopsAll() || node.progress->failure);
       return node.is_down && !node.has_failed && !is_kept_down && !HasFailedOnUpgrade(node);
     });
@@ -131,11 +131,19 @@ class Router {
     return open_ != nullptr && HasGoal(*open_->plan, goal_) && !LeavesFailedBuild(*open_, goal_);
   }
 
+  // A failed node that has returned to its previous container was left running.
+  [[nodiscard]] bool AwaitsRollout(const NodeSituation& node) const {
+    return node.IsStoppedByRollout() && (node.progress->node.stopped() || !HasReturned(*open_));
+  }
+
   // A cleanup may wait without end for a node that is down, so a new plan can take it over.
   [[nodiscard]] bool IsWorking() const {
     if (open_ == nullptr || open_->phase == Phase::kPaused) return false;
+    const auto blocks_cleanup = [this](const NodeSituation& node) {
+      return node.has_failed || (node.is_down && !s_.answers && !AwaitsRollout(node));
+    };
     return IsPausing(*open_) || !CanAsk(*open_, Request::kHandOver).ok() ||
-           Where(&NodeSituation::has_failed).empty();
+           std::ranges::none_of(s_.nodes, blocks_cleanup);
   }
 
   // "Upgrade 7f3c9a1e to 2.19.4 is paused."
@@ -170,8 +178,8 @@ class Router {
 
   [[nodiscard]] Route AwaitOpenRollout() const {
     const bool is_ending = open_->phase == Phase::kRestoring || PauseAsked(*open_);
-    const Nodes stopped = Where([](const NodeSituation& node) {
-      return node.is_down && !node.has_failed && !node.IsStoppedByRollout();
+    const Nodes stopped = Where([this](const NodeSituation& node) {
+      return node.is_down && !node.has_failed && !AwaitsRollout(node);
     });
     const bool is_same = IsSame();
     if (is_same && open_->phase != Phase::kRestoring && (is_ending || stopped.empty()))
@@ -236,7 +244,7 @@ class Router {
   [[nodiscard]] bool CanResume() const {
     const Plan& plan = *open_->plan;
     const auto is_waived = [&plan](const Waiver& one) { return plan.request.Waives(one.check); };
-    const auto fits = [](const NodeSituation& node) {
+    const auto fits = [this](const NodeSituation& node) {
       if (node.progress == nullptr) return !node.is_down;
       const bool is_done = node.progress->step == MemberStep::kDone;
       const auto is_planned = [&](const std::string& image) {
@@ -244,7 +252,7 @@ class Router {
                (!is_done && image == node.planned->from_image);
       };
       return !node.progress->skipped && (node.has_agent || is_done) && is_planned(node.image) &&
-             is_planned(node.file_image) && (!node.is_down || node.IsStoppedByRollout());
+             is_planned(node.file_image) && (!node.is_down || AwaitsRollout(node));
     };
     return open_->phase == Phase::kPaused && !Held() && !s_.lacks_snapshot &&
            std::ranges::all_of(goal_.waivers, is_waived) && std::ranges::all_of(s_.nodes, fits);
