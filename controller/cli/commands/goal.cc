@@ -50,7 +50,7 @@ class RouteFollower {
       if (!IsAllowed()) return WithoutConsent();
       if (route_.is_preliminary() && !taken.insert(route_.step()).second) {
         session_.Fail("the last step has not lasted: " + route_.text());
-        return exit == Exit::kOk ? Exit::kFailed : exit;
+        return exit == Exit::kOk || exit == Exit::kProblems ? Exit::kFailed : exit;
       }
       exit = TakeStep();
       is_first_ = false;
