@@ -131,6 +131,12 @@ class LongOneNodeTest(RehearsalCase):
         self.assert_cluster(THREE)
         self.assertIn("the application is fixed", self.drover("--local", "events").stdout)
 
+    def test_a_red_index_does_not_stall_it(self):
+        self.start_one(OLD)
+        self.call("PUT", "/red?wait_for_active_shards=0", {"settings": {"routing.allocation.require._name": "nobody"}})
+        answer = self.rehearse(NEW, 0)
+        self.assertIn("books", {one["index"] for one in results(answer, "SAME")})
+
     def test_a_write_that_both_versions_reject_and_recorded_searches(self):
         self.start_one(NEW)
         bulk(self.client, "piped", [("1", {"a": 1})])

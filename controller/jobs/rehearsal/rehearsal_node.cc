@@ -165,9 +165,18 @@ class RestRehearsalNode final : public RehearsalNode {
         .path = "/_stats/merge?expand_wildcards=open,hidden&filter_path=_all.primaries.merges",
         .timeout = kLongest};
     DROVER_ASSIGN_OR_RETURN(const json before, Ask(stats));
+    // A refresh or flush waits a minute for a primary that is not assigned.
+    const RestRequest statuses{
+        .path = "/_cluster/health?level=indices&filter_path=indices.*.status", .timeout = kLongest};
+    DROVER_ASSIGN_OR_RETURN(const json health, Ask(statuses));
+    std::string indexes = "/*";
+    for (const auto& [name, index] : At(health, {"indices"}).items()) {
+      if (Text(At(index, {"status"})) == "red") indexes += ",-" + Escape(name);
+    }
     for (const std::string path : {"/_refresh", "/_flush", "/_refresh"}) {
-      const RestRequest request{
-          .method = "POST", .path = path + "?expand_wildcards=open,hidden", .timeout = kLongest};
+      const RestRequest request{.method = "POST",
+                                .path = indexes + path + "?expand_wildcards=open,hidden",
+                                .timeout = kLongest};
       DROVER_RETURN_IF_ERROR(client_.Call(request).status());
     }
     DROVER_ASSIGN_OR_RETURN(const json after, Ask(stats));
