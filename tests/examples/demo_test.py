@@ -41,13 +41,13 @@ class DemoTest(ExampleCase):
 
     def demo(self):
         parts = re.split(r"(?m)^(?=\$ |\[\d+:\d+\] |What the client)", self.screen(f"scripts/demo --bin {shlex.quote(str(BIN))}"))
-        failure, status, upgrade = (part for part in parts if part.startswith("$ drover"))
+        failure, status, _ = (part for part in parts if part.startswith("$ drover"))
         returned, upgraded = (part for part in parts if part.startswith("What the client"))
         self.assertEqual(failure.count("✔ Trial start"), 3)
         self.assertRegex(" ".join(failure.split()), r"bootstrap checks failed.*has returned os-\d to 2.17.1")
         for summary in (returned, upgraded):
             self.assertRegex(summary, r"✔ failed requests +0 of \d{3}")
-        self.assert_shown("README.md", "three-hosts", shortened(upgrade) + "".join(upgraded.splitlines(keepends=True)[:5]))
+        self.assert_shown("README.md", "three-hosts", "".join(upgraded.splitlines(keepends=True)[:5]))
         self.assert_shown(UPGRADE, "return", without_plan(failure))
         self.assert_shown(TROUBLESHOOTING, "status", re.sub(r"(?s)\ncontroller .*?\n\n|\n\nopen rollouts.*", "\n…\n", status))
 

@@ -48,7 +48,7 @@ class LongTest(HostAddCase):
         for number in range(20):
             self.client.call("PUT", f"/books/_doc/{number}?refresh", {})
         self.set_password(PASSWORDS[0])
-        install, add, _ = documented("commands").splitlines()
+        install, add, *_ = documented("commands").splitlines()
         self.ended(Terminal(install).answer("[Y/n]", "y\n"))
         self.shown(self.ended(Terminal(add).answer("[y/N]", "y\n").answer("[admin]:", "owner\n")
                               .answer("Password of", f"{PASSWORDS[0]}\n").answer("[none]:", "\n")))

@@ -54,11 +54,11 @@ class ClusterTest(HostAddCase):
         self.addCleanup(ssh_hosts.down)
         ssh_hosts.up(3, PACKAGES)
 
-    def assert_documented(self, name, command, screen):
+    def assert_documented(self, name, command, screen, path="docs/getting-started/first-cluster.md"):
         """DROVER_UPDATE_GOLDEN=1 rewrites the page."""
         actual = f"$ {command}\n" + re.sub(r"(?m) +$|\.dirty|^ +waits .*\n", "", screen)
         if os.environ.get("DROVER_UPDATE_GOLDEN"):
-            page, fence = ROOT / "docs/getting-started/first-cluster.md", f"<!-- host-add: {name} -->\n```\n"
+            page, fence = ROOT / path, f"<!-- host-add: {name} -->\n```\n"
             page.write_text(page.read_text(encoding="utf-8").replace(fence + documented(name), fence + actual), encoding="utf-8")
 
         def words(text):
@@ -67,21 +67,23 @@ class ClusterTest(HostAddCase):
 
         self.assertEqual(words(documented(name)) - words(actual), set(), actual)
 
-    def test_three_commands_upgrade_a_cluster_under_load(self):
+    def test_the_readmes_commands_upgrade_a_cluster_under_load(self):
         ssh_hosts.start_cluster()
         load.start(CLUSTER, 10, None)
-        install, add, upgrade = documented("commands").splitlines()
+        install, add, dry_run, upgrade = documented("commands").splitlines()
         self.ended(Terminal(install).answer("[Y/n]", "y\n"))
         self.script(COPY_CERTIFICATE)
         self.assert_documented("add", add, self.ended(
             Terminal(add).answer("[y/N]", "y\n").answer("[admin]:", "\n").answer("Password of", "admin\n")
             .answer("[none]:", "admin.pem\n").answer("[the same]:", "admin-key.pem\n")))
+        self.assertIn(NEW, self.ended(Terminal(dry_run)))
         screen = self.ended(Terminal(upgrade).answer("[y/N]", "y\n"))
         counts = load.stop(CLUSTER)
         self.assertGreater(counts["acknowledged"], 100)
         self.assertEqual((counts["lost"], counts["failed_after_retries"]), (0, 0), counts)
         self.assertEqual([node["version"] for node in clusters.status(CLUSTER)["nodes"]], [NEW] * 3)
         self.assert_documented("upgrade", upgrade, screen)
+        self.assert_documented("readme", upgrade, screen, "README.md")
         self.assertNotRegex(screen, "Warning|not checked")
         before = [state(host) for host in (CONTROL, A, B, C)]
         self.assertIn("Cluster search is unchanged", self.script(add))
