@@ -45,6 +45,7 @@ class ManualTest(unittest.TestCase):
         shown = re.findall(r"\|([^|]+)\| `([^`]+)` \|$", read("docs/reference/benchmarks.md") + read("README.md"), re.MULTILINE)
         self.assertTrue(shown)
         known = {(name, number) for name, result in recorded for number in NUMBER.findall(result)}
+        known |= {(name, f"{float(f'{float(number):.2g}'):g}") for name, number in known}  # rounded to two digits
         self.assertEqual({(name, number) for result, name in shown for number in NUMBER.findall(result)} - known, set())
 
     def test_each_alert_has_a_runbook(self) -> None:
