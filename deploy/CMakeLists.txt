@@ -15,9 +15,15 @@ endfunction()
 
 # Each package has the whole manual, because its pages refer to one another. Internals are for contributors.
 function(drover_install_manual name)
-  install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION share/doc/${name} ${ARGN} FILES_MATCHING PATTERN "*.md"
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION share/doc/${name} ${ARGN} FILES_MATCHING PATTERN "*.md" PATTERN "*.png"
           PATTERN adr EXCLUDE PATTERN internals EXCLUDE)
   install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/${name} ${ARGN})
+  # The files that its pages link to.
+  foreach(file cloud-init/agent.yaml config/agent.yaml config/controller.yaml config/web.yaml container/compose.yaml
+               opensearch/drover-role.json prometheus/drover.rules.yml)
+    get_filename_component(directory ${file} DIRECTORY)
+    install(FILES ${file} DESTINATION share/doc/${name}/deploy/${directory} ${ARGN})
+  endforeach()
 endfunction()
 
 foreach(component cli agent controller web)

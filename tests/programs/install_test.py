@@ -38,6 +38,12 @@ class InstallTest(unittest.TestCase):
                 for path in re.findall(rf"{PREFIX}/(\S+)", text):
                     self.assertTrue((self.prefix / path).is_file(), path)
 
+    def test_the_manual_has_its_pictures_and_no_dead_link(self):
+        links = [(page, target) for page in (self.prefix / "share/doc/drover").rglob("*.md")
+                 for target in re.findall(r"\]\(([^):#]+)[)#]", page.read_text(encoding="utf-8"))]
+        self.assertIn(".png", {Path(target).suffix for _, target in links})
+        self.assertEqual([f"{page.name}: {target}" for page, target in links if not (page.parent / target).exists()], [])
+
     def test_the_man_page_describes_subcommands(self):
         self.assertIn(b".SS drover rollout abort", gzip.decompress((self.prefix / "share/man/man1/drover.1.gz").read_bytes()))
 
