@@ -157,6 +157,8 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
   DROVER_ASSIGN_OR_RETURN(auto rollouts, parts_.coordinator->List(name, 1));
   if (!rollouts.empty()) {
     const rollout::Plan& plan = *rollouts.front().plan;
+    cluster->is_request_refused =
+        WaitsFor(rollouts.front().wait, rollout::WaitKind::kRefusedRequest);
     cluster->downtime_planned = PlansDowntime(plan);
     cluster->expected_downtime =
         plan.downtime_of.empty() ? plan.expected - plan.preparation : plan.downtime;

@@ -14,6 +14,8 @@ namespace {
 constexpr Millis kConfirmAfter = std::chrono::seconds(5);
 // Elections and restarting endpoints interrupt a cluster briefly.
 constexpr Millis kConfirmInRollout = std::chrono::minutes(2);
+// A new cluster refuses requests while its Security plugin starts.
+constexpr Millis kConfirmRefusal = std::chrono::seconds(30);
 // A check that is this much overdue is a problem in itself.
 constexpr Millis kCheckOverdue = std::chrono::minutes(5);
 
@@ -187,6 +189,28 @@ void AddFileDowngrade(const Cluster& cluster, const Sample& sample, Result* resu
       .add_clusters(name);
 }
 
+// An emptied cluster is green, so no health check shows this.
+void AddBlockedRollback(const Cluster& cluster, Time now, Result* result) {
+  if (cluster.rollouts.empty() || !cluster.is_request_refused) return;
+  const pb::Rollout& rollback = cluster.rollouts.front();
+  const ItemText text{"rollout " + rollback.id() + " wait",
+                      cluster.spec.name + " refuses a request of its rollback",
+                      "it waits for " + rollback.wait().reason(),
+                      "drover rollout show " + rollback.id()};
+  const bool is_overdue =
+      std::ranges::count(result->list.items(), text.subject, &pb::AttentionItem::subject) > 0;
+  if (rollback.kind() != pb::ROLLOUT_KIND_ROLLBACK || !IsRestartingNodes(cluster) || is_overdue)
+    return;
+  const Time since = ToTime(rollback.wait().since());
+  pb::AttentionItem& item =
+      AddItem(pb::ATTENTION_KIND_ROLLOUT_LATE,
+              now - since >= kConfirmRefusal ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN, text,
+              since, result);
+  item.add_clusters(cluster.spec.name);
+  item.set_rollout_id(rollback.id());
+  *item.mutable_actions() = rollback.actions();
+}
+
 void AddCluster(const State& state, const std::string& name, const Cluster& cluster,
                 Result* result) {
   ItemText text{"cluster " + name, name, cluster.file_error, "drover cluster show " + name};
@@ -290,7 +314,10 @@ bool HasReached(const Cluster& cluster, const std::string& version, Time after) 
 }
 
 void AddClusterItems(const State& state, Result* result) {
-  for (const auto& [name, cluster] : state.clusters) AddCluster(state, name, cluster, result);
+  for (const auto& [name, cluster] : state.clusters) {
+    AddCluster(state, name, cluster, result);
+    AddBlockedRollback(cluster, state.now, result);
+  }
 }
 
 }  // namespace drover::attention

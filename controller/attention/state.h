@@ -60,6 +60,7 @@ struct Cluster {
   std::vector<pb::Rollout> rollouts;
   // Not while a rollback or a revert runs.
   std::optional<rollout::UnfinishedRestore> unfinished_restore;
+  bool is_request_refused = false;          // the newest rollout waits to send it again
   bool downtime_planned = false;            // by the newest rollout
   Millis expected_downtime{};               // by its plan
   std::optional<std::string> newest_patch;  // as in pb::Cluster

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/planning/inventory.h"
 
 namespace drover::rollout {
 namespace {
@@ -49,6 +50,13 @@ bool Lasts(const Engine& e, const std::optional<Wait>& wait) {
   return wait && wait->before_since <= wait->since && e.now() - wait->since >= kLasts;
 }
 
+// The first refusal was reported as an error, which may be brief. That it blocks a rollback is
+// news.
+std::string NewsOf(const Engine& e, const Wait& wait) {
+  const bool blocks = e.plan().undo && wait.ends_when.kind == WaitKind::kRefusedRequest;
+  return blocks ? "refusal-" + Checksum(WithoutCounts(wait.reason)) : wait.reason;
+}
+
 void SayWait(Engine& e, int slot, const Wait& wait) {
   std::map<std::string, std::string> fields = {{"since", FormatTime(wait.since)},
                                                {"ends_when", EndsWhen(wait)}};
@@ -73,7 +81,7 @@ bool IsNews(Engine& e, int slot, const std::string& text) {
 void SayLastingWaits(Engine& e) {
   // What an operator is waited for was said when the rollout paused.
   if (HasEnded(e.r().phase) || e.r().phase == Phase::kPaused) return;
-  if (Lasts(e, e.r().wait) && IsNews(e, kOwnSlot, e.r().wait->reason)) {
+  if (Lasts(e, e.r().wait) && IsNews(e, kOwnSlot, NewsOf(e, *e.r().wait))) {
     SayWait(e, kOwnSlot, *e.r().wait);
   }
   // Of members that wait for the same kind of thing one speaks for all.

@@ -152,6 +152,12 @@ class Player {
     } else if (line == "delete snapshots") {
       for (const rollout::SnapshotView& one : site_.cluster.Snapshots())
         site_.cluster.DeleteSnapshot(one.repository, one.name, /*with_repository=*/false);
+    } else if (line == "lock repository" || line == "unlock repository") {
+      site_.is_repository_readable = verb == "unlock";
+    } else if (verb == "race" && words.size() == 2) {
+      site_.busy_index = words[1];
+    } else if (line == "end race") {
+      site_.cluster.DeleteIndex(std::exchange(site_.busy_index, ""));
     } else if (verb == "wait") {
       if (words.size() > 1) owner_.drover.Pass(std::chrono::seconds(Number(words, 1)));
       owner_.drover.PassWhileWorking(10min);

@@ -53,7 +53,9 @@ class Site {
 
   int other_files = 2;  // on each disk
   bool can_return = true, has_old_agent = false;
-  Time recovers_at{};  // until then it answers without its indexes
+  bool is_repository_readable = true;
+  std::string busy_index;  // a client writes to it as soon as a new cluster has a repository
+  Time recovers_at{};      // until then it answers without its indexes
   // After an agent has carried out an operation.
   std::function<void(SimHost&, const rollout::Verb&, const rollout::OperationEnd&)> on_operation;
   // Once, before an agent compares a container with its files. Plans need that, and diagnoses do

@@ -215,7 +215,10 @@ class SiteCluster final : public opensearch::ClusterApi {
     });
   }
   Status RegisterRepository(const rollout::RepositorySpec& spec) override {
-    return Change([&] { cluster_.repositories[spec.repository] = spec; });
+    return Change([&] {
+      cluster_.repositories[spec.repository] = spec;
+      if (!site_.busy_index.empty() && cluster_.Indexes().empty()) site_.Write(site_.busy_index);
+    });
   }
   Status ProbeRepository(const rollout::RepositorySpec& /*stored*/,
                          const std::string& snapshot) override {
@@ -248,6 +251,8 @@ class SiteCluster final : public opensearch::ClusterApi {
       const std::string& repository) override {
     return Call([&]() -> StatusOr<std::vector<rollout::SnapshotView>> {
       DROVER_RETURN_IF_ERROR(RequireRepository(cluster_, repository));
+      if (!site_.is_repository_readable)
+        return Unavailable("answered 500: access_denied_exception");
       std::vector<rollout::SnapshotView> all = cluster_.Snapshots();
       std::erase_if(all, [&](const auto& one) { return one.repository != repository; });
       return all;

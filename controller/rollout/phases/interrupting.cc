@@ -82,6 +82,8 @@ void InterruptWaits(Engine& e) {
       // A snapshot that has begun runs on in the cluster, and a resume follows it again.
       if (phase == Phase::kSnapshotting && !e.r().snapshot.state.empty()) e.Drop(kOwnSlot);
       e.r().resume_phase = phase;
+      if (e.plan().undo && WaitsFor(e.r().wait, WaitKind::kRefusedRequest))
+        return Pause(e, "it was waiting for " + e.r().wait->reason);
       return PauseForHolds(e);
     }
     if (at) alarm = std::min(alarm.value_or(*at), *at);

@@ -48,9 +48,14 @@ std::vector<RegisterRepository> RepositoriesOf(const Plan& plan) {
   return orders;
 }
 
+// While a refused request is sent again, the wait keeps naming the refusal.
+void AwaitRestoreRequest(Engine& e, const std::string& reason) {
+  if (e.r().attempts > 0 && WaitsFor(e.r().wait, WaitKind::kRefusedRequest)) return;
+  e.WaitFor(kOwnSlot, reason, std::nullopt, {WaitKind::kRequest});
+}
+
 void Register(Engine& e, const RegisterRepository& order) {
-  e.WaitFor(kOwnSlot, "repository " + order.name + " to be registered in the new cluster",
-            std::nullopt, {WaitKind::kRequest});
+  AwaitRestoreRequest(e, "repository " + order.name + " to be registered in the new cluster");
   e.Do(kOwnSlot, "repository", order);
 }
 
@@ -97,10 +102,8 @@ bool AdvanceFreshCluster(Engine& e) {
     return true;
   }
   if (e.r().refill.restored_groups >= Groups(e)) return false;
-  e.WaitFor(kOwnSlot,
-            "indexes to be restored from " + e.plan().snapshot + ", " +
-                TextOf(e, e.r().refill.restored_groups),
-            std::nullopt, {WaitKind::kRequest});
+  AwaitRestoreRequest(e, "indexes to be restored from " + e.plan().snapshot + ", " +
+                             TextOf(e, e.r().refill.restored_groups));
   e.Do(kOwnSlot, "restore", OrderOf(e, e.r().refill.restored_groups));
   return true;
 }

@@ -129,7 +129,7 @@ TEST_F(FactsTest, ShardsThatStayClosedNameWhatTheRolloutWaitsFor) {
   cell.set_column(v1::COLUMN_RECOVER);
   cell.set_state(v1::CELL_STATE_RUNNING);
   rollout_.mutable_wait()->set_reason("index logs to be deleted");
-  view_.now += Millis(95'000);
+  view_.now += Millis(5'000);
   EXPECT_THAT(Print(RenderRunningStep(rollout_, view_), view_), HasSubstr("index logs"));
 }
 

@@ -14,6 +14,7 @@ namespace {
 
 constexpr int kTimeColumn = 46;
 constexpr Millis kSlowStep{60'000};
+constexpr Millis kSlowRequest{5'000};
 constexpr size_t kMostRunningSteps = 5;
 
 struct FinishedStep {
@@ -120,7 +121,7 @@ std::string RunningStepOf(const v1::MemberProgress& member, const View& view) {
 bool HoldsUpShards(const v1::Rollout& rollout, Time now) {
   const auto is_slow = [now](const v1::Cell& cell) {
     return cell.column() == v1::COLUMN_RECOVER && cell.state() == v1::CELL_STATE_RUNNING &&
-           Span(ToTime(cell.started_at()), now) >= kSlowStep;
+           Span(ToTime(cell.started_at()), now) >= kSlowRequest;
   };
   return rollout.has_wait() && std::ranges::any_of(rollout.members(), [&](const auto& member) {
            return !member.has_wait() && std::ranges::any_of(member.cells(), is_slow);
