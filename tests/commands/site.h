@@ -5,6 +5,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -55,7 +56,9 @@ class Site {
   bool can_return = true, has_old_agent = false;
   bool is_repository_readable = true;
   std::string busy_index;  // a client writes to it as soon as a new cluster has a repository
-  Time recovers_at{};      // until then it answers without its indexes
+  // By host, the start time of a container that was removed. The next start is of a new one.
+  std::map<std::string, Time> removed_containers;
+  Time recovers_at{};  // until then it answers without its indexes
   // After an agent has carried out an operation.
   std::function<void(SimHost&, const rollout::Verb&, const rollout::OperationEnd&)> on_operation;
   // Once, before an agent compares a container with its files. Plans need that, and diagnoses do

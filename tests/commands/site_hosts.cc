@@ -32,6 +32,9 @@ rollout::ProjectView ReportOf(const Site& site, const SimHost& host) {
   container.image_bytes = kGigabyte;
   container.restart_policy = "unless-stopped";
   if (host.running()) container.processes = {{100, 0, "java"}};
+  if (const auto removed = site.removed_containers.find(host.name());
+      removed != site.removed_containers.end() && removed->second == container.started_at)
+    service.container.reset();
   return project;
 }
 
