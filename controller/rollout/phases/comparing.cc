@@ -239,6 +239,22 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   return lines;
 }
 
+void ReportEmptiedCluster(Engine& e, const World& world) {
+  const Inventory before = ExpectedInventory(e.r());
+  const auto had_documents = [&](const auto& index) {
+    return index.second > 0 && IsUserIndex(index.first) &&
+           WasDeleted(e.r(), world, before, index.first);
+  };
+  if (std::ranges::any_of(world.cluster.indices, IsUserIndex, &IndexView::name) ||
+      std::ranges::none_of(before.documents.empty() ? e.plan().documents : before.documents,
+                           had_documents))
+    return;
+  e.r().stack.problems.push_back(
+      {"clients have deleted every index during the rollout. If that was not intended, find and "
+       "stop "
+       "them, and restore a backup from before"});
+}
+
 bool RestoresMetadata(Engine& e) {
   if (e.r().finishing.metadata_restored) return false;
   if (HasRepositoriesFromBackup(e.plan())) {

@@ -321,6 +321,7 @@ void ReportComparison(Engine& e, const World& world) {
     e.r().outcome.push_back(Routine(e, "backup: " + DescribeBackup(e.plan())));
   }
   ReportStack(e, world);
+  ReportEmptiedCluster(e, world);
   ReportHealth(e, world);
 }
 

@@ -93,6 +93,20 @@ TEST(InventoryTest, TheDocumentsOfADeletedIndexAreNotCompared) {
   EXPECT_THAT(OutcomeOf(h), AllOf(HasSubstr("deleted by clients: index logs"),
                                   HasSubstr("documents in the indexes that clients deleted: "),
                                   Not(HasSubstr("check whether clients"))));
+  EXPECT_TRUE(h.rollout().stack.problems.empty());
+}
+
+TEST(InventoryTest, TheDeletionOfEveryUserIndexIsAProblem) {
+  Harness h = InUse();
+  for (const IndexView& index : h.world.cluster.indices)
+    h.world.contents.deleted_indices[index.name] = h.now();
+  h.world.cluster.indices.resize(1);
+  h.world.cluster.indices.front().name = ".plugins-ml-config";
+  h.world.cluster.shards.clear();
+  h.world.contents.documents.clear();
+  EXPECT_THAT(OutcomeOf(h), HasSubstr("deleted by clients"));
+  ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
+  EXPECT_THAT(h.rollout().stack.problems.front().text, HasSubstr("deleted every index"));
 }
 
 TEST(InventoryTest, Issue32AnIndexThatWasCreatedAgainIsNotAsBefore) {
