@@ -15,7 +15,7 @@ drover_room(drover_cli
     commands/goal.cc commands/rollback.cc help.cc commands/repair.cc render/repair.cc local/stopped_project.cc
     commands/cluster_access.cc commands/cluster_apply.cc commands/cluster_now.cc render/verdict.cc commands/keep_backups.cc commands/outdated.cc
     unattended/failed_rollout.cc unattended/final_health.cc unattended/unattended.cc
-    backup/backup.cc backup/restic.cc backup/restore.cc
+    backup/backup.cc backup/failed_uploads.cc backup/restic.cc backup/restore.cc
     commands/controller.cc commands/host_maintenance.cc commands/token.cc
     local/access_change.cc local/calls.cc local/cluster_file.cc local/hints.cc local/local.cc local/login.cc local/planning.cc local/policy.cc
     local/process.cc local/programs.cc local/project.cc local/registry.cc local/startup.cc local/supervisor.cc older_history.cc

@@ -6,6 +6,7 @@
 
 #include "common/base/quoting.h"
 #include "common/base/words.h"
+#include "controller/cli/backup/failed_uploads.h"
 #include "controller/cli/backup/restic.h"
 #include "controller/cli/commands/keep_backups.h"
 #include "controller/cli/commands/plan.h"
@@ -102,12 +103,12 @@ Status SendNewestBackup(Session& session, const ResticArgs& args, bool must_exis
                     snapshot = "restic snapshot " + result.value("snapshot_id", "").substr(0, 8);
   if (!result.contains("data_added")) {
     session.Say("The " + what + " is already in " + snapshot + ".");
-    return OkStatus();
+    return RecordUpload(session, OkStatus());
   }
   session.Say("Uploaded the " + what + " as " + snapshot + ", which adds " +
                   FormatBytes(result.at("data_added")) + " before compression.",
               Tone::kGood);
-  return OkStatus();
+  return RecordUpload(session, OkStatus());
 }
 
 Status ExplainFailedUpload(Session& session, const ResticArgs& args, const Status& status) {
@@ -122,9 +123,10 @@ Status ExplainFailedUpload(Session& session, const ResticArgs& args, const Statu
   if (is_printable)
     command += " " + ShellOption("--restic-repository", args.repository) + " " +
                ShellOption("--restic-password-file", args.password_file);
-  return Unavailable("the backup is only on this host, because its upload failed: " +
-                     Message(status) + "\nTo upload it without another stop" +
-                     (is_printable ? ": " : ", add your restic options to: ") + command);
+  return RecordUpload(
+      session, Unavailable("the backup is only on this host, because its upload failed: " +
+                           Message(status) + "\nTo upload it without another stop" +
+                           (is_printable ? ": " : ", add your restic options to: ") + command));
 }
 
 // It would block every later backup and upgrade. True if there was one.
@@ -160,7 +162,7 @@ Exit RunBackup(Session& session, const BackupArgs& given) {
   const bool uploads = given.upload_only || NamesRepository(session.env(), args.restic);
   if (const Status usable = uploads ? CheckResticRepository(session, args.restic) : OkStatus();
       !usable.ok())
-    return session.Fail(usable);
+    return session.Fail(RecordUpload(session, usable));
   Exit exit = given.upload_only ? Exit::kOk : TakeVolumeBackup(session, args);
   const bool is_taken = exit == Exit::kOk || exit == Exit::kProblems;
   if (is_taken && uploads) {

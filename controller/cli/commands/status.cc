@@ -2,6 +2,7 @@
 #include "common/base/words.h"
 #include "controller/cli/answers.h"
 #include "controller/cli/attention_list.h"
+#include "controller/cli/backup/failed_uploads.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/facts.h"
@@ -109,6 +110,7 @@ Exit RunStatus(Session& session, const StatusArgs& args) {
   status = FetchAttention(session, data.attention);
   if (!status.ok()) return FailOrShowOutage(session, data, status);
   if (data.attention && !cluster.empty()) KeepItemsOf(cluster, *data.attention);
+  if (data.attention) AddFailedUploads(session, data.clusters, *data.attention);
   status = FetchRecentRollouts(session, cluster, data.rollouts);
   if (!status.ok()) return FailOrShowOutage(session, data, status);
   for (const v1::Rollout& rollout : data.rollouts.rollouts()) {
@@ -127,9 +129,13 @@ Exit RunDismiss(Session& session, const DismissArgs& args) {
   v1::DismissAttentionRequest request;
   request.set_subject(Joined(args.subject, " "));
   v1::DismissAttentionResponse response;
-  const grpc::Status status = session.Call(
-      *AttentionStub(session), &v1::AttentionService::Stub::DismissAttention, request, response);
-  if (!status.ok()) return session.Fail(status);
+  if (const auto upload = DismissFailedUpload(session, request.subject())) {
+    *response.mutable_item() = *upload;
+  } else {
+    const grpc::Status status = session.Call(
+        *AttentionStub(session), &v1::AttentionService::Stub::DismissAttention, request, response);
+    if (!status.ok()) return session.Fail(status);
+  }
   return session.Show(response, {Line("dismissed: " + Sanitize(response.item().summary()))});
 }
 
