@@ -130,8 +130,8 @@ class LongNewHostTest(SingleHostCase):
         self.start_and_register_secured()
         file = self.state / "clusters/search.yaml"
         [line] = re.findall(r"tls: .*", GUIDE.replace("/root", str(BACKUP)))
-        file.write_text(re.sub(r"tls: .*", line, file.read_text()))
-        self.expect(self.drover("--local", "cluster", "apply", str(file)), 0)
+        write_file(self.directory / "copy.yaml", re.sub(r"tls: .*", line, file.read_text()))
+        self.expect(self.drover("cluster", "check", ".", "--cluster-file", "copy.yaml"), 0)
         self.follow("restore", {"SNAPSHOT": snapshot})
         self.assert_restored()
 
