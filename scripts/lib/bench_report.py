@@ -11,7 +11,7 @@ PAGE = ROOT / "docs/internals/benchmarks.md"
 BEGIN, END = "<!-- figures -->\n", "<!-- /figures -->\n"
 HEADER = "| Benchmark | Measurement | Result | Limit |\n|---|---|---|---|\n"
 # Recording figures, and committing them, must not make another commit of the measured code.
-CODE = ("--", ".", ":!docs", ":!*.md")
+CODE = ("--", ".", ":!docs", ":!*.md", ":!tests/long_cases.tsv")
 # Measurement, result, limit, and whether the limit was kept.
 Row = tuple[str, str, str, bool]
 

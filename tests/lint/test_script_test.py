@@ -26,6 +26,8 @@ class TestScriptTest(unittest.TestCase):
             self.append(fake, f'#!/bin/sh\necho {fake} "$@" >> calls\n').chmod(0o755)
         self.append("scripts/lib/steps.sh", "hold_lab() { echo hold_lab >> calls; }\ndemo_is_up() { false; }\n")
         shutil.copy(SOURCE / "tests/allowed_skips.txt", self.root / "tests")
+        self.table = self.append("tests/long_cases.tsv", "case\tcommit\ttime\tseconds\n")
+        self.append("bin/git", '[ "$1" != describe ] || echo new\n')
         for label in ("unit", "simulation", "web", "lab", "lab-all"):
             self.plant(f"{label}.Passes", label, "true")
         self.plant("CampaignSeeds", "simulation", "true")
@@ -53,6 +55,38 @@ class TestScriptTest(unittest.TestCase):
         self.expect(".ci/run", 0, "5 passed, 0 failed, 0 skipped")
         self.expect("scripts/test --all --record", 0, "6 passed, 0 failed, 0 skipped")
         self.assertIn("| lab-all.Passes | passed |", (self.root / "build/release/report.md").read_text())
+
+    def passes(self):
+        return dict(line.split("\t")[:2] for line in self.table.read_text().splitlines()[1:])
+
+    def test_oldest_takes_new_cases_first_and_then_the_stalest(self):
+        for name, year in (("A", 2002), ("B/a-b (1)", 2001)):
+            self.plant(name, "lab-all", "true")
+            self.append(self.table, f"{name}\told\t{year}-01-01T00:00:00Z\t1\n")
+        self.append(self.table, "Deleted\told\t2000-01-01T00:00:00Z\t1\n")
+        expected = {"A": "old", "B/a-b (1)": "old"}
+        for name in ("lab-all.Passes", "B/a-b (1)", "A"):
+            self.expect("scripts/test --oldest 0", 0, "1 passed, 0 failed, 0 skipped")
+            expected[name] = "new"
+            self.assertEqual(self.passes(), expected)
+        self.expect("scripts/test --oldest soon", 2, "[--record]")
+
+    def test_oldest_continues_after_a_failure_and_records_only_passes(self):
+        for name, command in (("Flaky", FAILS_ONCE), ("Skips", "exit 77"), ("Last", "true"), ("down", "true")):
+            self.plant(name, "lab-all", command)
+        self.append("build/release/CTestTestfile.cmake", "set_tests_properties(down PROPERTIES FIXTURES_CLEANUP lab)\n"
+                                                         "set_tests_properties(Last PROPERTIES FIXTURES_REQUIRED lab)\n")
+        self.expect("scripts/test --oldest 10", 1, "2 passed, 1 failed, 1 skipped")
+        self.expect("scripts/test --again", 0, "retry: Flaky\n2 passed, 0 failed, 1 skipped")
+        self.assertEqual(self.passes(), {"Last": "new", "lab-all.Passes": "new"})
+
+    def test_a_long_case_is_recorded_only_for_committed_code(self):
+        self.append("bin/git", '[ "$1" != diff ] || test -e committed\n')
+        self.expect("scripts/test --cases lab", 0, "2 passed, 0 failed, 0 skipped")
+        self.assertEqual(self.passes(), {})
+        self.append("committed", "")
+        self.expect("scripts/test --cases lab", 0, "2 passed, 0 failed, 0 skipped")
+        self.assertEqual(self.passes(), {"lab-all.Passes": "new"})
 
     def test_a_planted_skip_fails_only_in_ci(self):
         self.plant("ByOutput", "unit", "echo SKIPPED")
