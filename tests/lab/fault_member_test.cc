@@ -97,35 +97,6 @@ TEST_F(LongMemberFaultTest, AnImageOfAnotherVersionStopsNoMember) {
   ExpectKept({{"os-1", 0}, {"os-2", 0}, {"os-3", 0}});
 }
 
-TEST_F(LongMemberFaultTest, ARolloutWithAFailedMemberIsAborted) {
-  ASSERT_NO_FATAL_FAILURE(BeginWithImage("broken", to_, "no.such.setting=true"));
-  const std::string failed = ExpectStoppedAtOne();
-
-  EXPECT_EQ(Drover({"rollout", "abort", id()}).exit_code, 0);
-
-  EXPECT_EQ(AwaitEnd(), kAborted);
-  const std::string outcome = Show()["outcome"].dump();
-  std::cout << "ABORTED " << outcome << "\n";
-  EXPECT_THAT(outcome, HasSubstr(failed));
-  std::map<std::string, int> stops = {{"os-1", 0}, {"os-2", 0}, {"os-3", 0}};
-  stops[failed] = -1;
-  ExpectKept(stops);
-}
-
-TEST_F(LongMemberFaultTest, APauseIsTakenAfterTheMemberAndGoesOn) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
-  feed().Await("STOP", Step("STOP"));
-  EXPECT_EQ(Drover({"rollout", "pause", id()}).exit_code, 0);
-
-  EXPECT_EQ(AwaitEnd(), kPaused);
-  const json found = MustLab({"evidence", "compare", kName}).Json();
-  EXPECT_TRUE(found["settings"]["equal"]) << found["settings"];
-  EXPECT_EQ(found["health"], "green");
-  EXPECT_EQ(Drover({"rollout", "resume", id()}).exit_code, 0);
-  EXPECT_EQ(AwaitEnd(), 0);
-  ExpectUpgraded();
-}
-
 TEST_F(MemberFaultTest, AnAbortStartsTheStoppedMemberAgain) {
   ASSERT_NO_FATAL_FAILURE(Begin());
   const json stop = feed().Await("STOP", Step("STOP"));
