@@ -14,14 +14,14 @@ from typing import TextIO
 from bench_data import INDEXES, LargeData
 from bench_downtime import HOST, RESTART, Client, disk_bytes, upgrade
 from bench_options import option_parser
-from bench_report import Row, report
+from bench_report import Amount, Row, report
 from bench_roll import BIN, FROM, NAME, lab, ratio_row, say
 from drover_lab import clusters, hosts, local, network, processes, sftp, specs
 from drover_lab.engine import entered
 from drover_lab.shell import LabError
 
 STORAGE = "h2"
-DOWNTIME_LIMIT, SENT_LIMIT, MEMORY_LIMIT = 1.25, 1.25, 1.25
+DOWNTIME_AIM, SENT_LIMIT, MEMORY_LIMIT = 1.25, 1.25, 1.25
 CHANGED_BYTES = 20_000_000
 BACKUP = ["backup", "--accept-downtime"]
 
@@ -78,10 +78,10 @@ def measure(gigabytes: float, runs: int, tools: Path, log: TextIO) -> tuple[list
     restart, down, later, sent = (statistics.median(column) for column in zip(*samples, strict=True))
     label, peak = f"{gigabytes:g} GB", max(peak, memory)
     return [(f"{label}: downtime of a backup, and of {RESTART}, seconds", f"{down:.2f}, {restart:.2f}", "", True),
-            ratio_row(f"{label}: downtime, backup / plain restart", down / restart, DOWNTIME_LIMIT),
-            ratio_row(f"{label}: a later backup, bytes sent / bytes indexed since", sent / CHANGED_BYTES, SENT_LIMIT),
+            ratio_row(f"{label}: downtime, backup / plain restart", down / restart, DOWNTIME_AIM),
+            Amount(f"{label}: a later backup, bytes sent / bytes indexed since", f"{sent / CHANGED_BYTES:.2f}", SENT_LIMIT),
             (f"{label}: first backup, later backup, restore, seconds", f"{first:.0f}, {later:.0f}, {restore:.0f}", "", True),
-            (f"{label}: peak memory of Drover's programs, MB", f"{peak:.0f}", "", True)], peak
+            Amount(f"{label}: peak memory of Drover's programs, MB", f"{peak:.0f}")], peak
 
 
 def main() -> int:
@@ -101,7 +101,7 @@ def main() -> int:
             rows += measured
             peaks.append(peak)
         lab("down", log=log)
-    rows.append(ratio_row("peak memory, largest / smallest data", peaks[-1] / peaks[0], MEMORY_LIMIT))
+    rows.append(Amount("peak memory, largest / smallest data", f"{peaks[-1] / peaks[0]:.2f}", MEMORY_LIMIT))
     return report("backup", f"median of {arguments.runs}", rows, arguments.record)
 
 

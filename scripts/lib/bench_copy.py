@@ -95,7 +95,7 @@ def measure(gigabytes: float, folder: Path) -> list:
 
 
 def main() -> int:
-    """Measures and prints; 1 where the limit was not kept."""
+    """Measures and prints."""
     parser = option_parser("copy")
     parser.add_argument("--gigabytes", type=float, default=10)
     parser.add_argument("--folder", default="/var/tmp", help="on the disk that is measured")

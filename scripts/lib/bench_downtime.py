@@ -14,13 +14,13 @@ from typing import TextIO
 
 from bench_data import INDEXES, LargeData
 from bench_options import option_parser
-from bench_report import Row, report
+from bench_report import Amount, Row, report
 from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, ratio_row, say
 from drover_lab import clusters, distribution, faults, hosts, images, local, specs
 from drover_lab.shell import LabError, wait_until
 
 HOST = "h1"
-DOWNTIME_LIMIT, SPACE_LIMIT, RETURN_LIMIT = 1.15, 1.05, 1.5
+DOWNTIME_AIM, SPACE_LIMIT, RETURN_AIM = 1.15, 1.05, 1.5
 PLAIN, DROVER = "docker compose up -d", "Drover"
 RESTART, RETURN = "docker compose restart", "return after a failed start"
 STOCK_FROM, STOCK_TO = "2.19.1", "2.19.4"
@@ -145,11 +145,12 @@ def measure(gigabytes: float, runs: int, log: TextIO, *, stock: bool) -> list[Ro
     local.remove(HOST)
     medians = {way: sorted(measured, key=sum)[runs // 2] for way, measured in gaps.items()}
     label = f"{gigabytes:g} GB" + (", stock JVM options" if stock else "")
+    rows: list[Row]
     rows = [*((f"{label}: {way}, seconds", in_parts(median), "", True) for way, median in medians.items()),
-            ratio_row(f"{label}: downtime, Drover / plain", sum(medians[DROVER]) / sum(medians[PLAIN]), DOWNTIME_LIMIT)]
+            ratio_row(f"{label}: downtime, Drover / plain", sum(medians[DROVER]) / sum(medians[PLAIN]), DOWNTIME_AIM)]
     if not stock:
-        rows += [ratio_row(f"{label}: return / plain restart", sum(medians[RETURN]) / sum(medians[RESTART]), RETURN_LIMIT),
-                 ratio_row(f"{label}: disk space, after / before", statistics.median(growth), SPACE_LIMIT)]
+        rows += [ratio_row(f"{label}: return / plain restart", sum(medians[RETURN]) / sum(medians[RESTART]), RETURN_AIM),
+                 Amount(f"{label}: disk space, after / before", f"{statistics.median(growth):.2f}", SPACE_LIMIT)]
     return rows
 
 

@@ -19,7 +19,7 @@ from server import Server, wait_until
 from standbys import LEADS, Controller, FleetWithStandby
 
 TAKEOVER, HAND_OVER = "the leader's machine is lost", "`drover controller hand-over`"
-LIMITS = {TAKEOVER: 15.0, HAND_OVER: 3.0}
+AIMS = {TAKEOVER: 15.0, HAND_OVER: 3.0}
 PATIENCE = 300
 # Each agent has a connection to both controllers and a journal.
 FILES_PER_AGENT = 6
@@ -78,7 +78,7 @@ def measure(fleet: FleetWithStandby, runs: int) -> dict[str, list[tuple[float, f
 
 
 def main() -> int:
-    """Prints the table; returns 1 if a limit was exceeded."""
+    """Prints the table."""
     parser = option_parser("failover", runs=3)
     parser.add_argument("--hosts", type=positive, default=1_000)
     arguments = parser.parse_args()
@@ -93,7 +93,7 @@ def main() -> int:
     for what, times in found.items():
         for until, seconds in zip(("a controller leads", "all agents are connected"), zip(*times, strict=True), strict=True):
             rows.append((f"{what}: {until}", f"{statistics.median(seconds):.1f} s, at most {max(seconds):.1f} s",
-                         f"≤ {LIMITS[what]:g} s", max(seconds) <= LIMITS[what]))
+                         f"≤ {AIMS[what]:g} s", max(seconds) <= AIMS[what]))
     return report("failover", f"{arguments.hosts:,} agents, median of {arguments.runs}", rows, arguments.record)
 
 

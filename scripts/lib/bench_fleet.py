@@ -19,7 +19,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from bench_options import option_parser
-from bench_report import report
+from bench_report import Amount, Row, report
 from bench_roll import BIN, ROOT, say
 
 PLAYERS = BIN / "drover_bench_fleet"
@@ -202,8 +202,8 @@ def measure(hosts: int, folder: Path) -> dict[str, float]:
     return found
 
 
-def rows(found: dict[str, float], hosts: int) -> list[tuple[str, str, str, bool]]:
-    """(what, figure, limit, kept)."""
+def rows(found: dict[str, float], hosts: int) -> list[Row]:
+    """The commits depend on the time, so they have only an aim."""
     table = (("All agents connect at once", "connected", "s"), ("CPU per connection", "connect cpu", "ms"),
              ("Memory per agent", "memory", "KB"), ("`drover host ls`", "host ls", "s"), ("`drover status`", "status", "s"),
              ("`drover cluster discover`", "cluster discover", "s"), ("CPU for `discover`", "cluster discover cpu", "s"),
@@ -217,6 +217,9 @@ def rows(found: dict[str, float], hosts: int) -> list[tuple[str, str, str, bool]
     for what, name, unit in table:
         limit = limits.get(name) if hosts == ALL or name in per_agent else None
         figure = f"{found[name]:.{0 if name == 'commits' else 2 if found[name] < 10 else 0}f} {unit}".strip()
+        if name == "memory":
+            result.append(Amount(what, figure, limit))
+            continue
         result.append((what, figure, "" if limit is None else f"≤ {limit:g} {unit}".strip(), limit is None or found[name] <= limit))
     return result
 

@@ -18,7 +18,7 @@ from drover_lab.machines.debian import HOST
 from drover_lab.shell import LabError, run
 
 MANY = 10
-LIMIT = 3.0
+AIM = 3.0
 
 
 def busy_seconds() -> float:
@@ -46,7 +46,7 @@ def compare(label: str, runs: int) -> list[Row]:
     one, many = ([statistics.median(values) for values in zip(*(measure(count) for _ in range(runs)), strict=True)] for count in (1, MANY))
     ratio = many[0] / one[0]
     return [(f"{label}: one host, ten hosts, seconds", f"{one[0]:.1f}, {many[0]:.1f}", "", True),
-            (f"{label}: ten hosts / one host", f"{ratio:.1f}", f"≤ {LIMIT:g}", ratio <= LIMIT),
+            (f"{label}: ten hosts / one host", f"{ratio:.1f}", f"≤ {AIM:g}", ratio <= AIM),
             (f"{label}: CPU seconds for ten, in all and of drover with ssh", f"{many[1]:.1f}, {many[2]:.1f}", "", True)]
 
 

@@ -16,7 +16,7 @@ from bench_options import option_parser
 from bench_report import report
 from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, say
 
-LIMIT_SECONDS = 3.0
+AIM_SECONDS = 3.0
 STATE = HOME / "hosts/h1/local"
 FIRST, LATER, FLEET = "first use", "later use, nothing running", "a running controller, cluster registered"
 
@@ -59,7 +59,7 @@ def measure(runs: int, log: TextIO) -> dict[str, list[float]]:
 
 
 def main() -> int:
-    """Prints the JSON and the table; returns 1 if the limit was exceeded."""
+    """Prints the JSON and the table."""
     arguments = option_parser("local", runs=5).parse_args()
     with open(arguments.log, "a", encoding="utf-8") as log:
         seconds = measure(arguments.runs, log)
@@ -67,7 +67,7 @@ def main() -> int:
     medians = {way: statistics.median(times) for way, times in seconds.items()}
     added = {way: medians[way] - medians[FLEET] for way in (FIRST, LATER)}
     rows = [(f"{way}, seconds", f"{median:.2f}", "", True) for way, median in medians.items()]
-    rows += [(f"added on {way}, seconds", f"{extra:.2f}", f"≤ {LIMIT_SECONDS:g}", extra <= LIMIT_SECONDS) for way, extra in added.items()]
+    rows += [(f"added on {way}, seconds", f"{extra:.2f}", f"≤ {AIM_SECONDS:g}", extra <= AIM_SECONDS) for way, extra in added.items()]
     print(json.dumps(seconds, indent=1))
     return report("local", f"median of {arguments.runs}", rows, arguments.record)
 

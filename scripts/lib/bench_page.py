@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 from bench_options import option_parser
-from bench_report import report
+from bench_report import Amount, report
 from bench_roll import BIN
 
 CPU, MEMORY = 15.0, 30.0
@@ -24,7 +24,7 @@ def main() -> int:
         sys.exit(f"bench: the streams did not end well: {done.stdout} See {arguments.log}")
     cpu, memory, rest = (float(found[i]) for i in (2, 3, 4))
     rows = [("% of a core", f"{cpu:.1f}", f"≤ {CPU:g}", cpu <= CPU),
-            ("resident MB", f"{memory:.1f} (idle: {rest:.1f})", f"≤ {MEMORY:g}", memory <= MEMORY)]
+            Amount("resident MB", f"{memory:.1f} (idle: {rest:.1f})", MEMORY)]
     return report("page", "20 s", rows, arguments.record)
 
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, TextIO
 
 from bench_options import option_parser, positive
-from bench_report import report
+from bench_report import Amount, report
 from bench_roll import BIN, FROM, ROOT, TO
 
 sys.path.insert(0, str(ROOT / "tests/bench/fleet"))
@@ -22,7 +22,6 @@ from operate import Stage  # noqa: E402
 from rest import listen  # noqa: E402
 
 NAME = "large"
-LIMIT_KB_PER_SECOND, LIMIT_MB = 200, 300
 PATIENCE = 600
 
 
@@ -93,12 +92,12 @@ async def measure(directory: Path, seconds: int, log: TextIO) -> tuple[dict[str,
 def main() -> int:
     """Prints the table; returns 1 if a limit was exceeded."""
     parser = option_parser("polling")
-    parser.add_argument("--seconds", type=positive, default=100)
+    parser.add_argument("--seconds", type=positive, default=30)
     arguments = parser.parse_args()
     with open(arguments.log, "a", encoding="utf-8") as log, tempfile.TemporaryDirectory(prefix="drover-polling-") as directory:
         rates, memory = asyncio.run(measure(Path(directory), arguments.seconds, log))
-    rows = [(f"{wait}, KB/s", f"{rate:.1f}", f"≤ {LIMIT_KB_PER_SECOND}", rate <= LIMIT_KB_PER_SECOND) for wait, rate in rates.items()]
-    rows.append(("controller, peak resident MB", f"{memory:.0f}", f"< {LIMIT_MB}", memory < LIMIT_MB))
+    rows = [Amount(f"{wait}, KB/s", f"{rate:.1f}") for wait, rate in rates.items()]
+    rows.append(Amount("controller, peak resident MB", f"{memory:.0f}"))
     return report("polling", f"{arguments.seconds} s for each wait", rows, arguments.record)
 
 

@@ -44,7 +44,7 @@ def figures(rows: list) -> list:
 
 
 def main() -> int:
-    """Measures and prints; 1 where the limit was not kept."""
+    """Measures and prints."""
     arguments = option_parser("recovery", runs=1).parse_args()
     with open(arguments.log, "a", encoding="utf-8") as log:
         rows = measure(arguments.runs, log)

@@ -13,7 +13,7 @@ from bench_backup import peak_megabytes
 from bench_data import INDEXES, LargeData
 from bench_downtime import HOST, answers, disk_bytes
 from bench_options import option_parser
-from bench_report import Row, report
+from bench_report import Amount, Row, report
 from bench_roll import BIN, FROM, HOME, NAME, TO, lab, ratio_row
 from drover_lab import clusters, hosts, local, network, specs
 from drover_lab.engine import entered
@@ -71,12 +71,12 @@ def measure(gigabytes: float, log: TextIO) -> tuple[list[Row], float]:
         raise LabError(f"drover exited with {process.returncode}; see {log.name}")
     label = f"{gigabytes:g} GB"
     return [(f"{label}: a rehearsal, and one boot, seconds", f"{seconds:.1f}, {boot:.1f}", "", True),
-            (f"{label}: rehearsal / boot; the aim is {AIM_IN_BOOTS}", f"{seconds / boot:.1f}", "", True),
+            ratio_row(f"{label}: rehearsal / boot", seconds / boot, AIM_IN_BOOTS),
             (f"{label}: extra disk space, MB", f"{(space - before) / 1e6:.1f}", "", True),
-            ratio_row(f"{label}: disk space, peak / before", space / before, SPACE_LIMIT),
+            Amount(f"{label}: disk space, peak / before", f"{space / before:.3f}", SPACE_LIMIT),
             (f"{label}: a live search at rest, ms", median_and_worst(at_rest), "", True),
             (f"{label}: a live search meanwhile, ms", median_and_worst(latencies), "", True),
-            (f"{label}: peak memory of Drover's programs, MB", f"{memory:.0f}", "", True)], memory
+            Amount(f"{label}: peak memory of Drover's programs, MB", f"{memory:.0f}")], memory
 
 
 def main() -> int:
@@ -88,7 +88,7 @@ def main() -> int:
         measured = [measure(size, log) for size in sorted(arguments.gigabytes)]
         lab("down", log=log)
     rows = [row for some, _ in measured for row in some]
-    rows.append(ratio_row("peak memory, largest / smallest data", measured[-1][1] / measured[0][1], MEMORY_LIMIT))
+    rows.append(Amount("peak memory, largest / smallest data", f"{measured[-1][1] / measured[0][1]:.2f}", MEMORY_LIMIT))
     return report("rehearsal", "one run", rows, arguments.record)
 
 

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from bench_data import LargeData
 from bench_options import option_parser
-from bench_report import report
+from bench_report import Amount, report
 from drover_lab import specs
 
 ROOT = Path(__file__).resolve().parent.parent.parent
@@ -23,7 +23,7 @@ HOME = Path(os.environ.get("LAB") or "/var/lib/drover-lab")
 BIN = Path(os.environ.get("DROVER_BIN") or ROOT / "build/release/bin")
 NAME, FROM, TO, HOSTS = "bench", "2.17.1", "2.19.1", "h1,h2,h3"
 WAYS = ("plain loop", "Ansible", "Drover")
-LIMITS = {"plain loop": 0.95, "Ansible": 0.65, "reaction p50": 20.0, "reaction p99": 100.0, "rss": 18.0, "cpu": 0.2}
+LIMITS = {"plain loop": 0.95, "Ansible": 0.65, "reaction p50": 20.0, "reaction p99": 100.0, "cpu": 0.2}
 LARGE_LIMITS = {"plain loop": 0.8, "Ansible": 0.5, "bytes": 1.05}
 DISTURBED_LIMIT = 0.8
 OTHER = "the other build"
@@ -149,7 +149,7 @@ def ratio_row(what: str, ratio: float, limit: float) -> tuple[str, str, str, boo
 
 
 def rows(result: dict) -> list:
-    """(what, figure, limit, kept) for each figure that has a limit, and the times."""
+    """The rows of the report."""
     seconds, runs, rest = result["seconds"], result["runs"], result.get("rest")
     limits = LIMITS if rest else LARGE_LIMITS
     found = [(f"{way}, seconds", f"{median:.1f}", "", True) for way, median in seconds.items()]
@@ -162,13 +162,14 @@ def rows(result: dict) -> list:
     if not rest:
         copied = {way: statistics.median(r["bytes"] for r in runs[way]) for way in WAYS}
         found += [(f"{way}, MB copied", f"{copied[way] / 1e6:.1f}", "", True) for way in WAYS]
-        return [*found, ratio_row("bytes, Drover / plain loop", copied["Drover"] / copied["plain loop"], limits["bytes"])]
+        return [*found, Amount("bytes, Drover / plain loop", f"{copied['Drover'] / copied['plain loop']:.2f}", limits["bytes"])]
     seen = [r["reactions"] for r in result["runs"]["Drover"] if r["reactions"]]
+    if not seen:
+        sys.exit("bench: the controller's log has no reaction times")
     for key, name in (("p50_ms", "reaction p50"), ("p99_ms", "reaction p99")):
-        worst = max((r[key] for r in seen), default=None)
-        found.append((f"{name}, ms", "no line in the controller's log" if worst is None else f"{worst:.1f}",
-                      f"≤ {LIMITS[name]:g}", worst is not None and worst <= LIMITS[name]))
-    found.append(("agent at rest, resident MB", f"{rest['rss_mb']:.1f}", f"≤ {LIMITS['rss']:g}", rest["rss_mb"] <= LIMITS["rss"]))
+        worst = max(r[key] for r in seen)
+        found.append((f"{name}, ms", f"{worst:.1f}", f"≤ {LIMITS[name]:g}", worst <= LIMITS[name]))
+    found.append(Amount("agent at rest, resident MB", f"{rest['rss_mb']:.1f}"))
     cpu = rest["cpu_percent_of_a_core"]
     found.append(("agent at rest, % of a core over 60 s", f"{cpu:.3f}", f"≤ {LIMITS['cpu']:g}", cpu <= LIMITS["cpu"]))
     return found

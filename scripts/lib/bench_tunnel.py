@@ -15,7 +15,7 @@ from bench_options import option_parser
 from bench_report import report
 from bench_roll import BIN, FROM, HOME, HOSTS, NAME, TO, check_versions, fresh_cluster, lab, ratio_row, say
 
-LIMIT = 1.05
+AIM = 1.05
 DIRECT, AGENTS = "direct", "through the agents"
 
 
@@ -50,7 +50,7 @@ def timed_upgrade(file: Path, log: TextIO) -> float:
 
 
 def compare(name: str, ways: tuple[str, str], one_roll: Callable[[str, TextIO], float]) -> int:
-    """Prints the JSON and the table; returns 1 if the second way exceeds the limit."""
+    """Prints the JSON and the table."""
     arguments = option_parser(name, runs=3).parse_args()
     seconds: dict[str, list[float]] = {way: [] for way in ways}
     with open(arguments.log, "a", encoding="utf-8") as log:
@@ -63,7 +63,7 @@ def compare(name: str, ways: tuple[str, str], one_roll: Callable[[str, TextIO], 
         lab("down", log=log)
     medians = {way: statistics.median(times) for way, times in seconds.items()}
     rows = [(f"{way}, seconds", f"{median:.1f}", "", True) for way, median in medians.items()]
-    rows.append(ratio_row(f"{ways[1]} / {ways[0]}", medians[ways[1]] / medians[ways[0]], LIMIT))
+    rows.append(ratio_row(f"{ways[1]} / {ways[0]}", medians[ways[1]] / medians[ways[0]], AIM))
     print(json.dumps(seconds, indent=1))
     return report(name, f"median of {arguments.runs}", rows, arguments.record)
 

@@ -15,7 +15,7 @@ from drover_lab.shell import LabError
 
 OLD, NEW = "2.19.1", "2.19.4"
 PAUSED = 5
-LIMIT = 5.0
+AIM = 5.0
 FAULTS = {"exit": "bootstrap-check", "hang": "startup-exception", "later crash": "crash-on-request",
           "failed primary": "deletes-stop-words"}
 PREPARE = {"exit": three_nodes.without_restarts, "failed primary": three_nodes.with_stop_words}
@@ -76,7 +76,7 @@ def main() -> int:
                     seconds = [measure(way) for _ in range(arguments.runs)]
                 result = f"{statistics.median(seconds):.1f}, at most {max(seconds):.1f}"
                 say(f"{way}: {result} s")
-                rows.append((f"{way}, seconds", result, f"≤ {LIMIT:g}", max(seconds) <= LIMIT))
+                rows.append((f"{way}, seconds", result, f"≤ {AIM:g}", max(seconds) <= AIM))
         except LabError as error:
             sys.exit(f"bench: {error}")
         finally:

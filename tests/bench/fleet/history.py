@@ -19,11 +19,12 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "scripts/lib"))
 sys.dont_write_bytecode = True
 
 from bench_fleet import PATIENCE, Fleet, allow_files, cpu  # noqa: E402
-from bench_report import add_record_option, report  # noqa: E402
+from bench_report import Amount, add_record_option, report  # noqa: E402
 from bench_roll import BIN, say  # noqa: E402
 from operate import FAULTS, Planned, Stage  # noqa: E402
 
 HANGING_CALLS = 50
+ENDED_CALLS = "Calls that had stopped hanging by then"
 SAMPLES = 20
 # Description, result, unit, limit.
 Row = tuple[str, float, str, float | None]
@@ -107,7 +108,7 @@ def with_hanging_calls(fleet: Fleet, cluster: Planned) -> list[Row]:
         return [
             (f"`drover host ls` {during}", 1000 * fleet.drover("host", "ls"), "ms", 1000),
             (f"`drover rollout abort` {during}", 1000 * fleet.drover("rollout", "abort", cluster.name), "ms", 1000),
-            ("Calls that had stopped hanging by then", sum(call.poll() is not None for call in calls), "", 0),
+            (ENDED_CALLS, sum(call.poll() is not None for call in calls), "", 0),
             (f"`drover status` {during}", 1000 * fleet.drover("status"), "ms", None),
         ]
 
@@ -165,6 +166,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="drover-bench-", dir=arguments.folder) as folder:
         rows = asyncio.run(run(Path(folder), arguments.clusters, arguments.rollouts))
     figures = [
+        Amount(what, str(result), limit) if what == ENDED_CALLS else
         (what, f"{round(result, 1):g} {unit}".strip(), "" if limit is None else f"≤ {limit}", limit is None or result <= limit)
         for what, result, unit, limit in rows
     ]
