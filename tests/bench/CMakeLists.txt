@@ -1,4 +1,4 @@
-# Benchmarks are built on demand (ninja drover_bench_store) and are no part of ctest.
+# Benchmarks are built on demand (ninja drover_bench_store).
 find_package(benchmark CONFIG QUIET)
 if(benchmark_FOUND)
   drover_program(drover_bench_store shared SOURCES store_bench.cc DEPENDS drover_store)
@@ -22,3 +22,25 @@ drover_program(drover_bench_page shared
   SOURCES page/main.cc ../unit/web/client.cc ../unit/web/fake_controller.cc
   DEPENDS drover_web_server drover_api)
 set_target_properties(drover_bench_page PROPERTIES EXCLUDE_FROM_ALL ON)
+
+# drover_bench_case(NAME ARGUMENTS...): a small run of scripts/bench as a long case. A limit needs a record of the same size.
+function(drover_bench_case name)
+  add_test(NAME bench_${name} COMMAND ${PROJECT_SOURCE_DIR}/scripts/bench ${name} ${ARGN})
+  set_tests_properties(bench_${name} PROPERTIES LABELS lab-all TIMEOUT 3600 RUN_SERIAL TRUE FIXTURES_REQUIRED lab
+                       ENVIRONMENT DROVER_BENCH_LOG=${CMAKE_CURRENT_BINARY_DIR}/${name}.log)
+endfunction()
+
+if(DROVER_LAB_TESTS)
+  foreach(name hosts local postgres recovery roll tunnel verdict)
+    drover_bench_case(${name} --runs 1)
+  endforeach()
+  drover_bench_case(backup --runs 1 --gigabytes 0.4)
+  drover_bench_case(commands --seeds 20)
+  drover_bench_case(copy --gigabytes 0.3)
+  drover_bench_case(downtime --runs 1 --gigabytes 0.4)
+  drover_bench_case(failover --runs 1 --hosts 100)
+  drover_bench_case(fleet --hosts 2000 --clusters 20 --rollouts 200)
+  drover_bench_case(page)
+  drover_bench_case(polling)
+  drover_bench_case(rehearsal --gigabytes 0.4)
+endif()
