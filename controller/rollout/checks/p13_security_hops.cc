@@ -62,10 +62,11 @@ Finding RunP13(const CheckInput& in) {
       return Block(fact + "its first node could not join",
                    "use --strategy full, or first mount certificates that both versions use");
     }
+    // The CA certificate of 2.10 to 2.12 has expired; later ones have its key (security#4061).
     if (!in.spec.tls.ca.empty()) {
-      return Block(
-          fact + "Drover would not trust the upgraded nodes",
-          "append the root-ca.pem of the new image to " + in.spec.tls.ca + ", and add --waive P13");
+      return Block(fact + "Drover would not trust the upgraded nodes",
+                   "append the root-ca.pem of an image from 2.13 on to " + in.spec.tls.ca +
+                       ", and add --waive P13");
     }
   }
   if (in.request.strategy == Strategy::kFull) {
