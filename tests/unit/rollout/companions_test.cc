@@ -140,6 +140,25 @@ TEST(CompanionsTest, OneThatExitsWhileItIsAskedPausesTheRollout) {
   }
 }
 
+TEST(CompanionsTest, OneThatItsOwnerRecreatesIsFollowedIfItHasThePlannedImage) {
+  for (const std::string version : {kNew, kOld}) {
+    Harness h = AskingForItsStatus();
+    h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
+      if (!Orders<AwaitAnswer>(action) || action.member != 3) return std::nullopt;
+      ContainerView& container = *h.companions.at("dash@h1").container;
+      if (container.id == "recreated") return std::nullopt;
+      container.id = "recreated";
+      container.image = WithTag(container.image, version);
+      return Fails(action, OperationErrorCode::kInternal, "no such container");
+    };
+    h.Ask(Request::kStart);
+    h.Run();
+    EXPECT_EQ(h.rollout().phase, version == kNew ? Phase::kSucceeded : Phase::kPaused)
+        << h.rollout().reason;
+    EXPECT_EQ(h.rollout().companions[0].container == "recreated", version == kNew);
+  }
+}
+
 TEST(CompanionsTest, OnlyARequestThatCanNeverBeSentIsNotChecked) {
   for (const auto code : {OperationErrorCode::kInvalidProject, OperationErrorCode::kEngineDown}) {
     Harness h = AskingForItsStatus();
