@@ -191,5 +191,34 @@ TEST_F(CompareTest, WhatPodmanAddsAtTheStartIsNoDifference) {
   EXPECT_THAT(Names(), ElementsAre("HOME")) << "on Docker";
 }
 
+TEST_F(CompareTest, OnlyAnEngineWithTheFaultOfNestedMountsIsBlamedForAnUnreadableLayer) {
+  File("/os/config/synonyms.txt", 1000);
+  engine_.stat_result = Internal("openat run/docker.sock: no such device or address");
+  for (const char* version : {"29.5.1", "29.6.0", "29.7.2", "29.8.1"}) {
+    engine_.version = version;
+    EXPECT_THAT(Service().comparison().gaps(),
+                ElementsAre(AllOf(HasSubstr("no such device"), HasSubstr("install a newer"))))
+        << version;
+  }
+  for (const char* version : {"28.5.1", "29.5.0", "29.8.2", "29.8.10"}) {
+    engine_.version = version;
+    EXPECT_THAT(Service().comparison().gaps(),
+                ElementsAre(AllOf(HasSubstr("no such device"), Not(HasSubstr("install a newer")))))
+        << version;
+  }
+}
+
+TEST_F(CompareTest, JobsAreNamedOnlyIfTheProjectHasThemAndTheDryRunCreatesNothing) {
+  instead_of_up_ = [] {
+    return CommandResult{.exit_status = 1, .out = "", .err = "the extension is not ready"};
+  };
+  const auto created = std::exchange(engine_.previewed, NotFound("Compose created no container"));
+  EXPECT_THAT(Service().comparison().gaps(), ElementsAre(Not(HasSubstr("scheduled jobs"))));
+  folder_.Write("srv/lab/compose.yaml", std::string(kCompose) + "jobs:\n  report: {image: app}\n");
+  EXPECT_THAT(Service().comparison().gaps(), ElementsAre(HasSubstr("scheduled jobs")));
+  engine_.previewed = created;
+  EXPECT_THAT(Service().comparison().gaps(), IsEmpty());
+}
+
 }  // namespace
 }  // namespace drover::agent

@@ -58,7 +58,7 @@ class FakeEngine final : public Engine {
 
   std::map<std::string, std::vector<InlineFile>> copied;  // by container
   std::map<std::string, ContainerDetail> defined;         // by ID: those whose definition was read
-  Status create_result, remove_result;
+  Status create_result, remove_result, stat_result;
   int created = 0;
 
   StatusOr<std::map<std::string, FileChange>> ListChanges(const std::string&) override {
@@ -66,6 +66,7 @@ class FakeEngine final : public Engine {
   }
 
   StatusOr<FileStat> StatFile(const std::string& id, const std::string& path) override {
+    DROVER_RETURN_IF_ERROR(stat_result);
     if (!files.contains({id, path})) return NotFound(path);
     return files.at({id, path});
   }
