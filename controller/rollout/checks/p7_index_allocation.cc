@@ -48,7 +48,6 @@ class Copies {
     of_cluster.insert(cluster.persistent_settings.begin(), cluster.persistent_settings.end());
     for (const NodeView& node : cluster.nodes) {
       if (!HoldsSuch(node)) continue;
-      ++nodes_;
       if (FiltersAllow(of_cluster, kOfCluster, node) &&
           FiltersAllow(index.settings, kOfIndex, node)) {
         allowed_.push_back(&node);
@@ -60,12 +59,10 @@ class Copies {
     }
   }
 
-  // Why a copy has no node while `node` is away, or none afterwards; empty where each has one.
-  std::string LostWithout(const NodeView& node, bool all_stop) const {
+  // Why a copy has no node after `node` has restarted; empty if each has one. P16 reports a copy
+  // that is only unavailable meanwhile.
+  std::string LostWithout(const NodeView& node) const {
     const bool may_return = std::find(allowed_.begin(), allowed_.end(), &node) != allowed_.end();
-    if (may_return && allowed_.size() == 1 && nodes_ > 1 && !all_stop) {
-      return "only " + node.name + " may hold a shard copy";
-    }
     const auto held = on_node_.find(node.id);
     if (held == on_node_.end()) return "";
     const bool too_many = most_ > 0 && static_cast<int>(held->second.size()) > most_;
@@ -99,7 +96,6 @@ class Copies {
 
   const IndexView& index_;
   const int most_;
-  int nodes_ = 0;  // that hold data
   std::vector<const NodeView*> allowed_;
   std::map<std::string, std::vector<int>> on_node_;  // node id → shards
 };
@@ -136,8 +132,7 @@ Problem OfIndex(const CheckInput& in, const IndexView& index) {
   const Copies copies(in.world.cluster, index);
   for (const Match& match : in.matches) {
     if (match.node == nullptr || !Leaves(in.request, match.node->name)) continue;
-    const std::string lost =
-        copies.LostWithout(*match.node, in.request.strategy == Strategy::kFull);
+    const std::string lost = copies.LostWithout(*match.node);
     if (lost.empty()) continue;
     return {index.name + " (" + Shown(restrictions) + "): " + lost,
             Lifted(index.name, restrictions) +
@@ -155,7 +150,7 @@ Finding RunP7(const CheckInput& in) {
     if (!problem.empty()) problems.push_back(std::move(problem));
   }
   if (!problems.empty()) return BlockOf(problems);
-  return Pass("index settings allow every shard copy to be allocated during and after a restart");
+  return Pass("index settings allow every shard copy to be allocated after a restart");
 }
 
 }  // namespace

@@ -100,18 +100,25 @@ TEST(P7Test, AnIndexWithoutAllocation) {
 }
 
 TEST(P7Test, OnlyMembersThatGoAwayAreLookedAt) {
-  World world = With("require._name", "os-1");
-  world.cluster.indices[0].replicas = 0;
-  for (ShardView& shard : world.cluster.shards) shard.node_id = "id-1";
+  const World world = With("exclude._name", "os-2,os-3");
   PlanRequest restart;
   restart.kind = Kind::kRestart;
-  restart.members = {"os-2"};
-  ExpectPasses(RunOne("P7", world, HealthySpec(), restart), "");
   restart.members = {"os-1"};
-  ExpectBlocks(RunOne("P7", world, HealthySpec(), restart), "only os-1 may hold");
-  PlanRequest full = UpgradeRequest();
-  full.strategy = Strategy::kFull;
-  ExpectPasses(RunOne("P7", world, HealthySpec(), full), "");
+  ExpectPasses(RunOne("P7", world, HealthySpec(), restart), "");
+  restart.members = {"os-2"};
+  ExpectBlocks(RunOne("P7", world, HealthySpec(), restart), "its shard copies on os-2");
+}
+
+TEST(P7Test, AnIndexOnTheOnlyWarmNodeNeedsOneWaiver) {
+  World world = With("require.box", "warm");
+  world.cluster.indices[0].replicas = 0;
+  std::erase_if(world.cluster.shards, [](const ShardView& shard) { return !shard.primary; });
+  for (ShardView& shard : world.cluster.shards) shard.node_id = "id-3";
+  ExpectBlocks(RunOne("P16", world), "logs");
+  ExpectPasses(RunOne("P7", world), "");
+  PlanRequest request = UpgradeRequest();
+  request.waivers = {{"P16", "warm logs can wait", "alice"}};
+  EXPECT_TRUE(MakePlan(PlanId("p"), request, HealthySpec(), world, {}).value().Startable());
 }
 
 TEST(P7Test, OneNodeIsNoRestriction) {
