@@ -143,6 +143,10 @@ bool IsJvmOutOfMemory(const LogLine& line) {
   return StartsWithAny(line.text, {"java.lang.OutOfMemoryError", "Terminating due to java.lang."});
 }
 
+bool MarksFailure(const LogLine& line) {
+  return AnnouncesEnd(line) || (line.is_error && IsJvmOutOfMemory(line));
+}
+
 bool IsJvmWarning(const std::string& text) {
   return StartsWithAny(text, {"WARNING", "Picked up "}) || ContainsAny(text, {" VM warning: "});
 }
@@ -202,7 +206,7 @@ std::vector<size_t> CausePositions(const LogLines& lines) {
   };
   const size_t started = AfterLast(lines, IsStartedLine);
   for (size_t i = lines.size(); i-- > started;) {
-    if (!AnnouncesEnd(lines[i]) && !(lines[i].is_error && IsJvmOutOfMemory(lines[i]))) continue;
+    if (!MarksFailure(lines[i])) continue;
     if (std::vector<size_t> found = errors_from(i, true); !found.empty()) return found;
   }
   return errors_from(started, false);
@@ -288,6 +292,11 @@ std::string RootCause(const std::vector<std::string>& log) {
 bool HasFatalError(const std::vector<std::string>& log) {
   const LogLines lines = ParseLog(log);
   return AfterLast(lines, IsFatalMarker) > AfterLast(lines, IsStartedLine);
+}
+
+bool LogsFailure(const std::vector<std::string>& log) {
+  const LogLines lines = ClassifyLog(log);
+  return AfterLast(lines, MarksFailure) > AfterLast(lines, IsStartedLine);
 }
 
 bool LogsStart(const std::vector<std::string>& log) {

@@ -22,6 +22,8 @@ std::string RootCause(const std::vector<std::string>& log);
 // Whether the main thread has died, and the node has not started since. Before 3.9, the process
 // then keeps running if a plugin has a thread of its own.
 bool HasFatalError(const std::vector<std::string>& log);
+// Whether the log says that an error has ended the node, and the node has not started since.
+bool LogsFailure(const std::vector<std::string>& log);
 // Whether the node has finished starting, and whether it has begun to stop since. Both are logged
 // at the level INFO.
 bool LogsStart(const std::vector<std::string>& log);

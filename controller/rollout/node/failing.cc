@@ -39,6 +39,20 @@ bool NeverStarted(const Engine& e, int i, const std::optional<ContainerView>& co
   return !former.empty() && container->id == former;
 }
 
+// A node that was stopped or killed, or that still runs, may have logged errors that explain
+// nothing.
+bool LogExplains(const MemberFailure& failure, const std::vector<std::string>& log) {
+  using enum health::Cause;
+  if (failure.step < MemberStep::kUp) return false;
+  if (health::LogsFailure(log)) return true;
+  if (health::LogsStart(log) || health::LogsShutdown(log)) return false;
+  // It has exited before Compose returned.
+  if (failure.step == MemberStep::kUp) return true;
+  const bool has_exited =
+      failure.cause == kExited || failure.cause == kRestartLoop || failure.cause == kCrashed;
+  return has_exited && !health::ErrorLines(log).empty();
+}
+
 }  // namespace
 
 bool IsDown(const ContainerView& container) {
@@ -90,10 +104,9 @@ void OnFailedLog(Engine& e, int i, const LogSeen& seen) {
   MemberState& m = e.member(i);
   if (!m.failure) return;
   m.failure->log_lines = health::ShortenLog(seen.lines, kLogLinesKept);
-  // It has exited before Compose returned. A log with a shutdown is the previous container's.
+  // The agent reports no cause if it could not read the log in time.
   const bool is_node = !e.IsCompanion(i) && !e.plan().OfService();
-  if (is_node && m.failure->step == MemberStep::kUp && m.failure->root_cause.empty() &&
-      !health::LogsStart(seen.lines) && !health::LogsShutdown(seen.lines))
+  if (is_node && m.failure->root_cause.empty() && LogExplains(*m.failure, seen.lines))
     m.failure->root_cause = health::RootCause(seen.lines);
   if (m.failure->aftermath == Aftermath::kLog) m.failure->aftermath = Aftermath::kLook;
 }

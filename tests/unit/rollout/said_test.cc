@@ -86,5 +86,35 @@ TEST(SaidTest, ASnapshotThatTheRepositoryDoesNotListIsSaidToBeSo) {
   EXPECT_THAT(h.rollout().reason, HasSubstr("backups-drover-7f3c9a1e does not list it"));
 }
 
+// The pause after a node has exited while it joined, if the agent has reported no cause.
+std::string ReasonWithLog(const std::vector<std::string>& log) {
+  Harness h;
+  h.members["os-2"].boot = Harness::Member::Boot::kCrashes;
+  h.override = [&log](const Outstanding& action) -> std::optional<EventBody> {
+    if (!std::holds_alternative<ReadLog>(action.action)) return std::nullopt;
+    return LogSeen{action.id, log};
+  };
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_EQ(h.state("os-2").failure.value_or(MemberFailure()).step, MemberStep::kJoined);
+  return h.rollout().reason;
+}
+
+TEST(SaidTest, ACauseThatTheAgentMissedIsTakenFromTheLog) {
+  EXPECT_THAT(ReasonWithLog({"ERROR: [1] bootstrap checks failed",
+                             "[1]: max file descriptors [4096] for opensearch process is too low",
+                             "ERROR: OpenSearch did not exit normally",
+                             "[2026-01-01T10:00:00,000][INFO ][o.o.n.Node] [os-2] stopping ...",
+                             "[2026-01-01T10:00:00,100][INFO ][o.o.n.Node] [os-2] closed"}),
+              HasSubstr("max file descriptors [4096]"));
+  EXPECT_THAT(ReasonWithLog({"Unrecognized VM option 'X'"}), HasSubstr("VM option 'X'"));
+}
+
+TEST(SaidTest, AnErrorThatANodeSurvivedIsNoCause) {
+  EXPECT_THAT(ReasonWithLog({"[2026-01-01T10:00:00,000][INFO ][o.o.n.Node] [os-2] started",
+                             "[2026-01-01T10:00:01,000][ERROR][o.o.a.Job] [os-2] a job is late"}),
+              ::testing::Not(HasSubstr("a job is late")));
+}
+
 }  // namespace
 }  // namespace drover::rollout
