@@ -20,7 +20,7 @@ std::string EndsWhen(const Wait& wait) {
       {WaitKind::kRestoredSettings, "the cluster shows the original settings"},
       {WaitKind::kLateRequest, "the request can no longer take effect"},
       {WaitKind::kFlush, "the flush ends"},
-      {WaitKind::kGreen, "the cluster is green"},
+      {WaitKind::kGreen, "the shards have recovered"},
       {WaitKind::kPrimaries, "each of them is started"},
       {WaitKind::kShardCopies, "each shard has one"},
       {WaitKind::kVote, "the committed voting configuration excludes it"},

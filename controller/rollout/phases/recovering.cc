@@ -91,6 +91,12 @@ std::string DescribeFirst(const std::vector<const ShardView*>& copies) {
          (copy.explanation.empty() ? "" : ": " + copy.explanation);
 }
 
+std::string NameRecoveringShard(const ClusterObservation& cluster) {
+  const auto copy = std::ranges::find(cluster.shards, ShardState::kInitializing, &ShardView::state);
+  if (copy == cluster.shards.end()) return "";
+  return "; shard " + std::to_string(copy->shard) + " of " + copy->index + " is still recovering";
+}
+
 // No wait brings back a copy that OpenSearch has given up. It gets one more round, and then the
 // rollout pauses. A repair reports such shards in its outcome.
 bool RetriesOrPauses(Engine& e, const ClusterObservation& cluster) {
@@ -184,8 +190,13 @@ Millis HealthWaitOfRecovery(const Engine& e, const std::vector<int>& batch) {
 
 std::string ExplainUnassigned(const Engine& e, const ClusterObservation& cluster) {
   std::vector<const ShardView*> copies = AwaitedCopies(e, cluster);
+  // OpenSearch explains an unassigned copy of its own choice, such as a spare replica.
+  const std::string& chosen = cluster.explanation.index;
+  const bool is_unrelated =
+      !chosen.empty() && std::ranges::count(copies, chosen, &ShardView::index) == 0;
   std::erase_if(copies, [](const ShardView* copy) { return copy->explanation.empty(); });
   if (!copies.empty()) return "; the cluster says of " + DescribeFirst(copies);
+  if (is_unrelated) return NameRecoveringShard(cluster);
   return cluster.explanation.text.empty() ? "" : "; the cluster says: " + cluster.explanation.text;
 }
 

@@ -239,7 +239,7 @@ class UnassignedCopyTest : public ::testing::Test {
       const auto* observe = std::get_if<ObserveWorld>(&action.action);
       if (observe == nullptr) return std::nullopt;
       World world = Now();
-      if (observe->with_explanation) world.cluster.explanation.text = "it is throttled";
+      if (observe->with_explanation) world.cluster.explanation = {"it is throttled", copy.index};
       return Observed{action.id, world};
     };
     h->Ask(Request::kStart);
@@ -394,6 +394,20 @@ TEST_F(UnassignedCopyTest, IsExplainedWithinAMinuteWhileAnotherRecoveryHangs) {
   Start(testing::HealthyPlan(), false);
   change = [](ClusterObservation& cluster) { cluster.health.initializing = 1; };
   EXPECT_THAT(WaitAfterAMinute(), HasSubstr("the cluster says: it is throttled"));
+}
+
+TEST_F(UnassignedCopyTest, ASpareReplicaIsNotBlamedForAnotherShardsRecovery) {
+  Plan plan = testing::HealthyPlan();
+  plan.homeless = {{"products", 0, 1}};
+  Start(plan, false);
+  change = [](ClusterObservation& cluster) {
+    cluster.health.initializing = 1;
+    cluster.shards.push_back(testing::CopyOf("orders", false));
+    cluster.shards.back().state = ShardState::kInitializing;
+  };
+  const std::string wait = WaitAfterAMinute();
+  EXPECT_THAT(wait, HasSubstr("shard 0 of orders is still recovering"));
+  EXPECT_THAT(wait, ::testing::Not(HasSubstr("the cluster says")));
 }
 
 }  // namespace
