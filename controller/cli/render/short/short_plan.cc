@@ -69,6 +69,27 @@ std::string OrderOfNodes(const v1::Plan& plan) {
              : text + "; then " + NodesInWords(plan.companions(), "companion");
 }
 
+// A node that an earlier attempt has upgraded. A tag that floats or is built from files may name
+// another image by now.
+bool KeepsRunning(const v1::Plan& plan, const v1::PlannedMember& node) {
+  return plan.kind() == v1::ROLLOUT_KIND_UPGRADE && plan.strategy() != v1::STRATEGY_FULL &&
+         !plan.has_changed() && !node.node_id().empty() && node.from_image() == node.to_image() &&
+         node.to_image().find(":" + plan.to_version()) != std::string::npos;
+}
+
+std::string OrderOfStops(const v1::Plan& plan, const View& view) {
+  v1::Plan rest = plan;
+  rest.clear_members();
+  PlannedServices upgraded;
+  for (const v1::PlannedMember& node : plan.members())
+    *(KeepsRunning(plan, node) ? upgraded.Add() : rest.add_members()) = node;
+  std::string order = view.in_fleet ? OrderOfNodes(rest) : OrderOfServices(rest);
+  if (upgraded.empty()) return order;
+  if (rest.members().empty() && rest.companions().empty()) order = "none";
+  return order + "; already upgraded: " +
+         (view.in_fleet ? NodesInWords(upgraded, "node") : ServicesInWords(upgraded));
+}
+
 std::string FleetBackupInWords(const v1::Plan& plan) {
   if (plan.snapshot().empty()) return plan.backup();
   return "a snapshot in repository " + plan.repository() +
@@ -165,7 +186,7 @@ std::string UncheckedChanges(const v1::Plan& plan) {
 void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
   const auto row = [&](const std::string& label, const std::string& value,
                        Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
-  view.in_fleet ? row("Nodes", OrderOfNodes(plan)) : row("Services", OrderOfServices(plan));
+  row(view.in_fleet ? "Nodes" : "Services", OrderOfStops(plan, view));
   if (plan.has_ends()) row("Ends", "rollout " + plan.ends() + ", once the checks have passed");
   row("Batches", plan.slowed_by(), Tone::kWarn);
   row("Image", NewImages(plan));
