@@ -30,7 +30,7 @@ class PlanTest(PageTest):
     def test_shows_what_the_snapshot_copies(self):
         total = {"total_bytes": "2000000000", "basis": "the reason"}
         for cost, words in (
-            (total | {"copy_bytes": "0", "expected": "5s"}, "about 0 B of 2.0 GB, in about 00:05 (the reason)"),
+            (total | {"copy_bytes": "0", "expected": "5s"}, "about 0 B of 2.0 GB, in about 5 s (the reason)"),
             (total, "unknown, up to 2.0 GB (the reason)"),
         ):
             self.plan["snapshot_cost"] = cost

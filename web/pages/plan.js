@@ -133,7 +133,7 @@ function costWords({ copy_bytes, total_bytes, expected, basis }) {
   const total = total_bytes === undefined ? '' : bytes(total_bytes);
   return copy_bytes === undefined
     ? `unknown${total && `, up to ${total}`} (${basis})`
-    : `about ${bytes(copy_bytes)} of ${total}, in about ${clock(span(expected))} (${basis})`;
+    : `about ${bytes(copy_bytes)} of ${total}, in about ${brief(span(expected))} (${basis})`;
 }
 
 /** @param {string} id @returns {import('./page.js').Screen} */

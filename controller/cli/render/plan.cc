@@ -185,7 +185,7 @@ std::string CostText(const v1::SnapshotCost& cost) {
   std::string text = "to copy: ";
   if (cost.has_copy_bytes()) {
     text += "about " + FormatBytes(cost.copy_bytes()) + " of " + total + ", in about " +
-            FormatClock(ToMillis(cost.expected()));
+            Brief(std::chrono::ceil<std::chrono::seconds>(ToMillis(cost.expected())));
   } else {
     text += cost.has_total_bytes() ? "unknown, up to " + total : "unknown";
   }

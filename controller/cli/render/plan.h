@@ -11,7 +11,7 @@ Lines RenderPlan(const v1::Plan& plan, const View& view);
 
 size_t HostCount(const v1::Plan& plan);
 
-// "to copy: about 20 MB of 2 GB, in about 00:02 (…)"
+// "to copy: about 20 MB of 2 GB, in about 2 s (…)"
 std::string CostText(const v1::SnapshotCost& cost);
 
 // The way, where it has several hops or one of them needs something.

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/cli/render/listings.h"
+#include "controller/cli/render/plan.h"
 #include "controller/cli/render/rollout.h"
 #include "controller/cli/render/service_names.h"
 #include "controller/cli/render/short/short_ending.h"
@@ -76,6 +77,13 @@ TEST_F(FactsTest, AWarningMeansDowntimeOnlyForAnOlderController) {
   plan.clear_checks();
   plan.set_has_downtime(true);
   EXPECT_TRUE(HasDowntime(plan));
+}
+
+TEST_F(FactsTest, ASnapshotsDurationHasAUnit) {
+  v1::SnapshotCost cost;
+  cost.set_copy_bytes(1);
+  cost.mutable_expected()->set_seconds(5);
+  EXPECT_THAT(CostText(cost), HasSubstr("in about 5 s "));
 }
 
 TEST_F(FactsTest, ANodeHasOneNameOnAllScreens) {
