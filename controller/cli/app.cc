@@ -121,7 +121,8 @@ void AcceptYesEverywhere(ArgParser& app) {
 }
 
 void AddExamples(ArgParser& app, const std::string& command) {
-  app.footer(ExampleFooter(command) + (command == "drover" ? "\n\n" + ReferenceSections() : ""));
+  app.footer(GlobalOptionsSection(command) + ExampleFooter(command) +
+             (command == "drover" ? "\n\n" + ReferenceSections() : ""));
   for (ArgParser* sub : app.Subcommands()) {
     AddExamples(*sub, command + " " + sub->get_name());
   }

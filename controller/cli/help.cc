@@ -121,6 +121,16 @@ std::string ShortHelp(const std::string& command) {
          command.substr(command.find(' ')) + "\n";
 }
 
+std::string GlobalOptionsSection(const std::string& command) {
+  if (ShortHelp(command).find(kPasswordOption) == std::string::npos) return "";
+  return R"(Global options:
+  --user USER                 With a directory: the OpenSearch user (default admin)
+  --password-file FILE        File with that user's password; - is standard input
+  For the others, such as --output and --verbose: drover help all
+
+)";
+}
+
 void GroupOptions(ArgParser& app) {
   constexpr char kSingleHost[] = "Single-host options";
   constexpr char kFleet[] = "Fleet options";

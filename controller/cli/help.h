@@ -17,6 +17,9 @@ std::string ReferenceSections();
 // What --help prints for `command`, such as "drover upgrade"; empty if it prints the whole help.
 std::string ShortHelp(const std::string& command);
 
+// A section for the whole help of `command`, with the global options that its short help has.
+std::string GlobalOptionsSection(const std::string& command);
+
 // Call it once all commands have their options.
 void GroupOptions(ArgParser& app);
 

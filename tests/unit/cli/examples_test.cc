@@ -58,14 +58,15 @@ TEST_F(ExamplesTest, TheShortHelpFitsAScreenAndNamesOnlyOptionsThatExist) {
   for (const std::string command :
        {"", "upgrade", "status", "rollback", "repair", "restart", "host add"}) {
     const std::string help = Run(ShellWords(command + " --help")).out;
-    const std::string whole = Run(ShellWords("help " + command)).out + global;
+    const std::string whole = Run(ShellWords("help " + command)).out;
     EXPECT_LE(std::ranges::count(help, '\n'), 22) << help;
     for (const std::string& line : HelpSection(help, "Options:")) {
       EXPECT_LE(line.size(), 80U) << line;
-      EXPECT_THAT(whole, ::testing::HasSubstr(ShellWords(line).front())) << command << line;
+      EXPECT_THAT(whole, ::testing::HasSubstr("\n  " + ShellWords(line).front()))
+          << command << line;
     }
     for (const char* syntax : {"Excludes:", "Needs:", "REQUIRED", ":{"})
-      EXPECT_EQ(whole.find(syntax), std::string::npos) << command << " " << syntax;
+      EXPECT_EQ((whole + global).find(syntax), std::string::npos) << command << " " << syntax;
   }
   EXPECT_EQ(Run({"host", "help", "add"}).out, Run({"help", "host", "add"}).out);
   EXPECT_EQ(Run({"--no-color", "help", "all"}).out, global);
