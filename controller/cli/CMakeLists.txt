@@ -23,6 +23,7 @@ drover_room(drover_cli
     host_add/cluster_plan.cc host_add/clusters.cc host_add/command.cc host_add/controller_service.cc host_add/examine.cc
     host_add/facts.cc host_add/host.cc host_add/install.cc host_add/plan.cc host_add/remote_shell.cc host_add/report.cc
     host_add/retired_nodes.cc host_add/ssh.cc host_add/this_machine.cc ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc facts.cc
+    render/short/wait_log.cc
   DEPENDS drover_args drover_control_proto drover_rpc drover_crypto drover_base drover_yaml)
 
 drover_program(drover static SOURCES main.cc DEPENDS drover_cli)

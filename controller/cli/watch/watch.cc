@@ -10,6 +10,7 @@
 #include "controller/cli/render/rollout.h"
 #include "controller/cli/render/short/short_ending.h"
 #include "controller/cli/render/short/step_log.h"
+#include "controller/cli/render/short/wait_log.h"
 #include "controller/cli/render/verdict.h"
 #include "controller/cli/watch/following.h"
 #include "controller/cli/watch/watch_output.h"
@@ -27,7 +28,9 @@ class RolloutWatch {
         stream_(session, [this](grpc::ClientContext* context) { return Open(context); }) {
     if (!is_short_) return;
     output_.DescribeEvents([this](const v1::Event& event) {
-      return steps_.Describe(event, rollout_, session_.OutView());
+      Lines lines = steps_.Describe(event, rollout_, session_.OutView());
+      waits_.Remember(lines);
+      return lines;
     });
   }
 
@@ -78,14 +81,22 @@ class RolloutWatch {
     return RenderWhetherUp(rollout_.cluster(), cluster_ ? &*cluster_ : nullptr, view);
   }
 
-  Lines Render(const View& view) const {
+  Lines RenderStep(const v1::Rollout& rollout, const View& view) const {
+    if (!options_.through_pauses || rollout.state() != v1::ROLLOUT_STATE_PAUSED)
+      return RenderRunningStep(rollout, view);
+    Lines paused;
+    AppendWrapped(paused, "Paused: " + rollout.reason(), 2, Tone::kWarn, view);
+    return paused;
+  }
+
+  Lines Render(const View& view) {
     if (rollout_.id().empty()) return {};
-    if (is_short_ && options_.through_pauses && rollout_.state() == v1::ROLLOUT_STATE_PAUSED) {
-      Lines paused;
-      AppendWrapped(paused, "Paused: " + rollout_.reason(), 2, Tone::kWarn, view);
-      return paused;
+    if (is_short_ && output_.has_screen()) return RenderStep(rollout_, view);
+    if (is_short_) {
+      Lines step = RenderStep(waits_.Shorten(rollout_, view), view);
+      waits_.Remember(step);
+      return step;
     }
-    if (is_short_) return RenderRunningStep(rollout_, view);
     Lines out = RenderHealth(view);
     Append(out, RenderRollout(rollout_, view));
     return out;
@@ -162,6 +173,7 @@ class RolloutWatch {
   bool login_is_refused_ = false;
   std::optional<v1::Cluster> cluster_;  // as it was then
   StepLog steps_;
+  WaitLog waits_;
   WatchOutput output_;
   Following<v1::WatchRolloutResponse> stream_;
 };

@@ -10,6 +10,7 @@
 #include "controller/cli/render/service_names.h"
 #include "controller/cli/render/short/short_ending.h"
 #include "controller/cli/render/short/step_log.h"
+#include "controller/cli/render/short/wait_log.h"
 
 namespace drover::cli {
 namespace {
@@ -84,6 +85,26 @@ TEST_F(FactsTest, ASnapshotsDurationHasAUnit) {
   cost.set_copy_bytes(1);
   cost.mutable_expected()->set_seconds(5);
   EXPECT_THAT(CostText(cost), HasSubstr("in about 5 s "));
+}
+
+TEST_F(FactsTest, AWaitIsPrintedInFullOnlyWhenItChanges) {
+  rollout_.set_state(v1::ROLLOUT_STATE_ROLLING);
+  rollout_.mutable_wait()->mutable_until()->set_seconds(300);
+  WaitLog log;
+  const auto print = [&](const std::string& reason) {
+    rollout_.mutable_wait()->set_reason(reason);
+    const Lines step = RenderRunningStep(log.Shorten(rollout_, view_), view_);
+    log.Remember(step);
+    return Print(step, view_);
+  };
+  const auto is_short = HasSubstr("Drover waits as before, and times out in 5 min\n");
+  EXPECT_THAT(print("the disk of 697ebfc37982"), HasSubstr("the disk of search"));
+  EXPECT_THAT(print("the disk of 697ebfc37982"), is_short);
+  EXPECT_THAT(print("the disk of 697ebfc37982"), is_short);
+  EXPECT_THAT(print("a snapshot"), HasSubstr("a snapshot"));
+  EXPECT_THAT(print("the disk of 697ebfc37982"), HasSubstr("the disk of search"));
+  log.Remember({Line("    waits for the agent"), Line("    of h2; this ends when it connects")});
+  EXPECT_THAT(print("the agent of h2"), is_short);
 }
 
 TEST_F(FactsTest, ANodeHasOneNameOnAllScreens) {
