@@ -87,6 +87,7 @@ class EndToEndTest(unittest.TestCase):
         self.expect_views(self.behind())
         self.assertEqual({name for name, state in rows.items() if state != "done"}, self.behind())
         self.assertEqual({FAILING}, self.degraded())
+        self.expect(1, lambda: self.browser.text(".attention").count(f"drover rollback {FAILING}"))
         self.picture("overview")
 
     def finish_campaign(self):

@@ -35,6 +35,17 @@ class OverviewTest(PageTest):
         self.world.away = True
         self.browser.see("Fleet status unknown")
 
+    def test_one_cause_is_one_item(self):
+        paused = self.world.data["attention"][0]
+        paused["next_steps"] = [{"purpose": "ACTION_PURPOSE_ROLL_BACK", "command": "drover rollback search-prod"}]
+        missing = dict(paused, subject="cluster search-prod", summary="search-prod is missing a node", rollout_id="")
+        blocked = dict(missing, subject="blocks", summary="search-prod refuses writes", next_steps=[])
+        self.world.data["attention"] = [paused, blocked, missing]
+        self.browser.see("2 items need attention")
+        first, _ = self.browser.texts(".attention li")
+        self.assertIn("is missing a node", first)
+        self.assertEqual(1, self.browser.text().count("drover rollback search-prod"))
+
     def await_approval(self, batch=0):
         """Pauses orders-eu by its cluster file's pause_after, before the first node or after it."""
         rollout = self.world.data["rollouts"][1]

@@ -3,7 +3,7 @@ import { approveButton, ask, nextSteps } from './ask.js';
 import { h } from './dom.js';
 import { byName } from './lists.js';
 import { call, may, page, Refusal } from './page.js';
-import { ago, folded, link } from './parts.js';
+import { ago, command, folded, link } from './parts.js';
 import { reasonOf } from './rollout.js';
 import { badge, signOf } from './signs.js';
 import { count, waitReason, word } from './words.js';
@@ -70,37 +70,66 @@ function itemReason(item, rollouts) {
     : item.reason;
 }
 
-/** @param {Api.AttentionItem[]} items @param {Api.Rollout[]} rollouts those that the screen has loaded */
-export const attentionList = (items, rollouts) =>
+/** @typedef {[Api.AttentionItem, ...Api.AttentionItem[]]} Problem its most severe item comes first */
+
+/** Items of a cluster that have the same next steps, such as a failed upgrade and its missing node, are one problem.
+ * @param {Api.AttentionItem[]} items @returns {Problem[]} */
+export function byCause(items) {
+  /** @type {Map<string, Problem>} */
+  const problems = new Map();
+  for (const item of items) {
+    const steps = item.next_steps.map((step) => step.command);
+    const key = JSON.stringify(steps.length ? [item.clusters, steps] : item.subject);
+    const known = problems.get(key);
+    if (known) known.push(item);
+    else problems.set(key, [item]);
+  }
+  return [...problems.values()];
+}
+
+/** @param {Api.AttentionItem} item @param {Api.Rollout[]} rollouts */
+const details = (item, rollouts) => [
+  item.reason &&
+    itemReason(item, rollouts)
+      .split('\n')
+      .map((line) => h('p', line)),
+  item.clusters.some((name) => !item.summary.includes(name)) && clusterLinks(item.clusters),
+];
+
+/** @param {Problem} problem @param {Api.Rollout[]} rollouts */
+function problemCard(problem, rollouts) {
+  const [item, ...others] = problem;
+  return h(
+    'li',
+    { key: item.subject, class: signOf(severityOf(item)).tone },
+    h('p.state', badge(severityOf(item))),
+    h(
+      'div',
+      h('b', summaryLink(item)),
+      details(item, rollouts),
+      others.map((other) => [h('p', summaryLink(other)), details(other, rollouts)]),
+      item.next_steps.length > 0
+        ? nextSteps(item.next_steps)
+        : item.command && !SHOW_COMMAND.test(item.command) && command(item.command),
+    ),
+    h(
+      'p.aside',
+      item.since && ago(item.since),
+      problem.map((one) => [
+        approveButton(one),
+        one.dismissible &&
+          may('AttentionService/DismissAttention') &&
+          h('button.small', { onclick: () => dismiss(one) }, 'Dismiss'),
+      ]),
+    ),
+  );
+}
+
+/** @param {Problem[]} problems @param {Api.Rollout[]} rollouts those that the screen has loaded */
+export const attentionList = (problems, rollouts) =>
   h(
     'ul.cards.attention',
-    items.map((item) =>
-      h(
-        'li',
-        { key: item.subject, class: signOf(severityOf(item)).tone },
-        h('p.state', badge(severityOf(item))),
-        h(
-          'div',
-          h('b', summaryLink(item)),
-          item.reason &&
-            itemReason(item, rollouts)
-              .split('\n')
-              .map((line) => h('p', line)),
-          item.clusters.some((name) => !item.summary.includes(name)) && clusterLinks(item.clusters),
-          item.next_steps.length > 0
-            ? nextSteps(item.next_steps)
-            : item.command && !SHOW_COMMAND.test(item.command) && h('code.dim', item.command),
-        ),
-        h(
-          'p.aside',
-          item.since && ago(item.since),
-          approveButton(item),
-          item.dismissible &&
-            may('AttentionService/DismissAttention') &&
-            h('button.small', { onclick: () => dismiss(item) }, 'Dismiss'),
-        ),
-      ),
-    ),
+    problems.map((problem) => problemCard(problem, rollouts)),
   );
 
 /** Compares with the newest version of the same major that the fleet runs. @param {string} version @param {Record<string, number>} counts */

@@ -1,6 +1,7 @@
 // The clusters that Drover knows; one of them with its members, its checks and a plan.
 import {
   attentionList,
+  byCause,
   clusterCounts,
   loadAttention,
   severityOf,
@@ -249,7 +250,8 @@ export function clusterScreen(name) {
           h('p.what', [cluster.version, labelWords(cluster.labels)].filter(Boolean).join(' · ')),
         ),
         verdictLine(cluster),
-        problems.length > 0 && attentionList(withoutLine(problems, verdictText(cluster)), rollouts),
+        problems.length > 0 &&
+          attentionList(byCause(withoutLine(problems, verdictText(cluster))), rollouts),
         cluster.problem &&
           !problems.some((item) => item.reason.endsWith(cluster?.problem ?? '')) &&
           h('p', badge('FAILED', cluster.problem)),

@@ -1,5 +1,5 @@
 // The first screen: what needs a person, what runs, what is away.
-import { attentionList, clusterCounts, loadAttention } from './attention.js';
+import { attentionList, byCause, clusterCounts, loadAttention } from './attention.js';
 import { campaignCard } from './campaign.js';
 import { h } from './dom.js';
 import { hostCounts, loadHosts } from './hosts.js';
@@ -58,7 +58,8 @@ export const rolloutCard = (rollout, seen, items) =>
 /** @param {Api.GetAttentionResponse | undefined} attention */
 function headline(attention) {
   if (!attention || page.lost) return 'Fleet status unknown';
-  return `${['Nothing needs', '1 item needs'][attention.total] ?? `${attention.total} items need`} attention`;
+  const total = byCause(attention.items).length;
+  return `${['Nothing needs', '1 item needs'][total] ?? `${total} items need`} attention`;
 }
 
 /** @template {{ended_at?: string}} T @param {T[]} items @returns {[T[], T[]]} */
@@ -99,7 +100,7 @@ export function nowScreen() {
       some.map((one) => rolloutCard(one, seen, attention?.items ?? [])),
     );
   return {
-    title: () => (attention?.total ? `(${attention.total}) Overview` : 'Overview'),
+    title: () => (attention?.total ? `(${byCause(attention.items).length}) Overview` : 'Overview'),
     // Polled, because health and expiry dates change without an event.
     again: 4,
     load: async () => {
@@ -125,7 +126,7 @@ export function nowScreen() {
           ? attention.items.length > 0 &&
             h(
               'section',
-              problemList(attention.items, (some) => attentionList(some, rollouts.items)),
+              problemList(byCause(attention.items), (some) => attentionList(some, rollouts.items)),
             )
           : h(
               'p',
