@@ -88,6 +88,7 @@ class EndToEndTest(unittest.TestCase):
         self.assertEqual({name for name, state in rows.items() if state != "done"}, self.behind())
         self.assertEqual({FAILING}, self.degraded())
         self.expect(1, lambda: self.browser.text(".attention").count(f"drover rollback {FAILING}"))
+        self.assertNotIn("drover rollout resume", self.browser.text(".attention"))
         self.picture("overview")
 
     def finish_campaign(self):
@@ -125,7 +126,8 @@ class EndToEndTest(unittest.TestCase):
         self.go(f"rollout/{self.site.json('rollout', 'show', FAILING)['id']}")
         self.browser.see("failed to obtain node locks")
         self.picture("rollout")
-        self.confirm(f"Resume {FAILING}-2")
+        self.assertEqual(["Roll back"], self.browser.texts("main button.first"))
+        self.confirm("Retry")
         self.browser.see("SUCCEEDED", seconds=TIMEOUT)
         self.assertEqual({UNREACHABLE, BLOCKED, REFUSED, DELAYED}, self.behind())
         self.expect_views(self.behind() | self.degraded())

@@ -71,6 +71,40 @@ class SteerTest(PageTest):
         self.browser.click("Abort")
         self.assertEqual(["Abort", "Abort"], self.browser.texts("button.danger"), "on the page and in the dialog")
 
+    def test_the_buttons_of_a_paused_rollout_are_its_next_steps(self):
+        rollout = next(one for one in self.world.data["rollouts"] if one["id"] == "7f3c9a1e")
+        for action, purpose in zip(
+            rollout["actions"], ("RETRY", "SKIP", "ABORT", "ROLL_BACK", "READ_LOG"), strict=True
+        ):
+            action["purpose"] = f"ACTION_PURPOSE_{purpose}"
+        rollout["next_steps"] = [
+            dict(rollout["actions"][3], command="drover rollback search-prod"),
+            {"purpose": "ACTION_PURPOSE_RETRY", "command": "drover upgrade search-prod --to 2.19.1"},
+        ]
+        self.go("rollout/7f3c9a1e")
+        visible = "return [...document.querySelectorAll('.actions > button')].filter(b => b.checkVisibility())"
+        for width in (1280, 390):
+            self.browser.size(width, 800)
+            self.assertEqual(["Roll back", "Retry"], self.browser.run(f"{visible}.map(b => b.innerText)"))
+        self.assertEqual(["Roll back"], self.browser.texts("button.first"))
+        for label in ("Roll back", "Copy: drover rollback search-prod", "Close", "Other options", "Abort", "Cancel"):
+            self.browser.click(label)
+        self.browser.click("Retry")
+        self.browser.click("Retry")
+        made = self.browser.wait("request", lambda: self.made("RolloutService/ResumeRollout"))
+        self.assertEqual([{"id": "7f3c9a1e"}], made)
+
+    def test_a_step_without_a_purpose_is_shown_with_its_text(self):
+        rollout = next(one for one in self.world.data["rollouts"] if one["id"] == "7f3c9a1e")
+        step = {"text": "If h2 is gone for good.", "command": "drover host revoke h2"}
+        rollout["next_steps"] = [dict(step, purpose="ACTION_PURPOSE_UNSPECIFIED")]
+        self.browser.size(390, 800)
+        self.go("rollout/7f3c9a1e")
+        shown = self.browser.run("return document.querySelector('.standing').innerText")
+        for text in step.values():
+            self.assertIn(text, shown)
+        self.assertNotRegex(shown, "Unspecified|Resume")
+
     def test_a_running_campaign_offers_approve_and_retry(self):
         actions = self.world.campaigns[0]["actions"]
         actions[:0] = [

@@ -7,8 +7,9 @@ import { capitalized, word } from './words.js';
 
 /**
  * `text` says what follows; `act` does it, and gets what was written into the field that `reason` names.
+ * Without `act`, the dialog offers `command` to copy.
  * @typedef {{title: string, text: import('./dom.js').Content, button: string, command?: string, reason?: string,
- *   danger?: boolean, act: (reason: string) => Promise<void>}} Question
+ *   danger?: boolean, act?: (reason: string) => Promise<void>}} Question
  */
 
 /** @type {HTMLDialogElement | undefined} */
@@ -32,7 +33,7 @@ function drawQuestion(box, question, refused, busy) {
     const field = /** @type {HTMLInputElement | null} */ (box.querySelector('input'));
     drawQuestion(box, question, '', true);
     try {
-      await question.act(field?.value ?? '');
+      await question.act?.(field?.value ?? '');
       close();
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -56,16 +57,24 @@ function drawQuestion(box, question, refused, busy) {
           question.reason,
           h('input', { type: 'text', maxlength: 200, autocomplete: 'off' }),
         ),
-      question.command && h('p.dim', 'Equivalent command: ', h('code', question.command)),
+      question.command &&
+        (question.act
+          ? h('p.dim', 'Equivalent command: ', h('code', question.command))
+          : command(question.command, 'The web UI cannot do this. Run it in a terminal:')),
       h('div', { role: 'alert' }, refused && h('p.refused', badge('FAILED', refused))),
       h(
         'div.answers',
-        h('button', { type: 'button', autofocus: true, onclick: close }, 'Cancel'),
         h(
           'button',
-          { type: 'submit', class: question.danger ? 'danger' : 'first', disabled: busy },
-          question.button,
+          { type: 'button', autofocus: true, onclick: close },
+          question.act ? 'Cancel' : 'Close',
         ),
+        question.act &&
+          h(
+            'button',
+            { type: 'submit', class: question.danger ? 'danger' : 'first', disabled: busy },
+            question.button,
+          ),
       ),
     ),
   ]);
@@ -168,11 +177,12 @@ export function buttons(id, name, actions, awaited) {
 export function approveButton({
   kind,
   actions,
+  next_steps,
   rollout_id,
   campaign_id,
   clusters: [cluster = ''],
 }) {
-  const action = kind.endsWith('_APPROVAL') && actions.find(isApproval);
+  const action = kind.endsWith('_APPROVAL') && [...next_steps, ...actions].find(isApproval);
   if (!action || !may(action.call)) return '';
   const name = rollout_id ? cluster : `campaign ${campaign_id}`;
   return h(
@@ -182,9 +192,8 @@ export function approveButton({
   );
 }
 
-/** @param {string} id @param {string} name @param {Api.Action} action */
-function put(id, name, action) {
-  const label = labelOf(action);
+/** @param {string} id @param {string} name @param {Api.Action} action @param {string} [label] */
+function put(id, name, action, label = labelOf(action)) {
   ask({
     title: `${label}: ${name}`,
     text: action.text,
@@ -199,9 +208,41 @@ function put(id, name, action) {
   });
 }
 
+/** "Roll back"; empty for a step that only its text explains. @param {Api.Action} step */
+export function stepLabel({ purpose }) {
+  if (!purpose || purpose === 'ACTION_PURPOSE_UNSPECIFIED') return '';
+  if (purpose === 'ACTION_PURPOSE_CONTINUE') return 'Resume';
+  return capitalized(word('ActionPurpose', purpose).toLowerCase());
+}
+
+/** @param {Api.Action} step */
+const stepText = (step) => (step.cost && stepLabel(step) ? `It ${step.cost}.` : step.text);
+
 /** The commands that continue and roll back, as the CLI prints them. @param {Api.Action[]} steps */
 export const nextSteps = (steps) =>
-  steps.map((step) => command(step.command, step.cost ? `This command ${step.cost}:` : step.text));
+  steps.map((step) =>
+    command(step.command, [stepLabel(step) && h('strong', `${stepLabel(step)}: `), stepText(step)]),
+  );
+
+/** A button for each next step of a paused rollout, in the controller's order. @param {Api.Rollout} rollout */
+export const stepButtons = ({ id, cluster, next_steps, actions }) =>
+  h(
+    'div.actions.told',
+    { role: 'group', 'aria-label': 'Next steps' },
+    next_steps.map((step, i) => {
+      const button = stepLabel(step);
+      const action = [step, ...actions].find((one) => one.call && one.purpose === step.purpose);
+      const onclick = () =>
+        action
+          ? put(id, cluster, action, button)
+          : ask({ title: `${button}: ${cluster}`, text: step.text, button, command: step.command });
+      const look = isAbort(step) ? 'danger' : i === 0 && 'first';
+      return [
+        h('button', { key: button, class: look, onclick }, button),
+        command(step.command, stepText(step)),
+      ];
+    }),
+  );
 
 /** What is typed, as the page has no button for it; and that one's role is not enough for the rest. @param {Api.Action[]} actions */
 export function commands(actions) {

@@ -35,6 +35,7 @@ export const command = (command, says) =>
       h(
         'button',
         {
+          type: 'button',
           class: 'plain',
           title: 'Copy',
           'aria-label': `Copy: ${command}`,

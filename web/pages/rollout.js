@@ -1,12 +1,12 @@
 // One rollout, live: what is broken, what it waits for, what can be done now, what the way back costs; then its members.
-import { buttons, commands, nextSteps, recommendsRollback } from './ask.js';
+import { buttons, commands, nextSteps, recommendsRollback, stepButtons, stepLabel } from './ask.js';
 import { checkList } from './checks.js';
 import { h } from './dom.js';
 import { eventList } from './events.js';
 import { logLink } from './log.js';
 import { members } from './members.js';
 import { call, may, now, page, Refusal } from './page.js';
-import { ago, facts, link, section, verdictLine, waiting } from './parts.js';
+import { ago, facts, folded, link, section, verdictLine, waiting } from './parts.js';
 import { badge, signOf, stands } from './signs.js';
 import {
   at,
@@ -81,7 +81,7 @@ export function failureText({ step, reason, root_cause }) {
   return `failed${during ? ` while ${during}` : ''}: ${reason}${root_cause ? `: ${root_cause}` : ''}`;
 }
 
-/** The controller's reason, except for pause_after, where that names a command. @param {Api.Rollout} rollout */
+/** The controller's reason, except for pause_after, where it says how far the rollout is. @param {Api.Rollout} rollout */
 export function reasonOf({ reason, holds, batch, members }) {
   if (!holds.some((hold) => hold.cause === 'PAUSE_CAUSE_RULE')) return reason;
   const done = members.filter((member) => member.state === 'MEMBER_STATE_DONE').length;
@@ -196,13 +196,35 @@ const stackProblem = ({ text, service }) =>
     service && may('FleetService/TailLog') && [' · ', logLink(service, 'Show its log')],
   );
 
+/** The controller's next steps, and then its other actions. @param {Api.Rollout} rollout */
+function advice(rollout) {
+  const { id, cluster, actions, next_steps: steps } = rollout;
+  const others = actions.filter(({ purpose }) => !steps.some((step) => step.purpose === purpose));
+  const back =
+    rollout.rollback &&
+    !(rollout.returned_to_service && rollout.strategy === 'STRATEGY_FULL') &&
+    h('p.back', rollout.rollback);
+  if (stateOf(rollout) === 'PAUSED' && steps.length > 0 && may('RolloutService/ResumeRollout')) {
+    const labeled = steps.every(stepLabel);
+    const rest = buttons(id, cluster, labeled ? others : actions, false);
+    return [
+      labeled ? stepButtons(rollout) : nextSteps(steps),
+      others.length > 0 && folded('Other options', rest, back, commands(others)),
+    ];
+  }
+  // An older controller sends no next steps.
+  const recommended = steps.length === 0 && recommendsRollback(actions) ? 1 : 0;
+  return [
+    nextSteps(steps),
+    commands(others.slice(0, recommended)),
+    buttons(id, cluster, actions, stands(stateOf(rollout))),
+    back,
+    commands(others.slice(recommended)),
+  ];
+}
+
 /** What is wrong, or waited for, and what can be done. @param {Api.Rollout} rollout @param {Api.Cluster | undefined} cluster as it is now */
 function standing(rollout, cluster) {
-  const steps = rollout.next_steps.filter((step) => !step.call);
-  const recommended = steps.length === 0 && recommendsRollback(rollout.actions) ? 1 : 0;
-  const others = rollout.actions.filter(
-    ({ purpose }) => !steps.some((step) => step.purpose === purpose),
-  );
   const failed = [...rollout.members, ...rollout.companions].filter((member) => member.failure);
   const said = failed.some((member) => rollout.reason.includes(member.failure?.reason ?? ''));
   const headline = (!cluster?.verdict || trialFailed(rollout)) && availability(rollout);
@@ -249,13 +271,7 @@ function standing(rollout, cluster) {
         'ul',
         rollout.outcome.map((line) => h('li', line)),
       ),
-    nextSteps(steps),
-    commands(others.slice(0, recommended)),
-    buttons(rollout.id, rollout.cluster, rollout.actions, stands(stateOf(rollout))),
-    rollout.rollback &&
-      !(rollout.returned_to_service && rollout.strategy === 'STRATEGY_FULL') &&
-      h('p.back', rollout.rollback),
-    commands(others.slice(recommended)),
+    advice(rollout),
   );
 }
 
