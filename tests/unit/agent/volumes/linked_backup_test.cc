@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <sys/ptrace.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <zlib.h>
@@ -8,6 +9,7 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <set>
 
 #include "agent/volumes/kept_volumes.h"
 #include "common/base/files.h"
@@ -35,17 +37,31 @@ struct stat StatOf(const std::string& path) {
   return info;
 }
 
-// Runs `work` in a child process, and kills that after `calls` system calls. False if it has
-// finished.
+// The listed calls change no file, so a crash at one is the same as at the next. How many of them a
+// run makes depends on how its threads are scheduled.
+bool EntersCountedCall(pid_t child) {
+  static const std::set<uint64_t> kHarmless = {
+      SYS_futex, SYS_mmap,           SYS_munmap,    SYS_mprotect,      SYS_madvise,
+      SYS_brk,   SYS_rt_sigprocmask, SYS_getrandom, SYS_clock_gettime, SYS_newfstatat,
+      SYS_fstat, SYS_getdents64,     SYS_fcntl,     SYS_close};
+  __ptrace_syscall_info call{};
+  EXPECT_GT(::ptrace(PTRACE_GET_SYSCALL_INFO, child, sizeof(call), &call), 0);
+  return call.op == PTRACE_SYSCALL_INFO_ENTRY && !kHarmless.contains(call.entry.nr);
+}
+
+// Runs `work` in a child process, and kills that after `calls` counted system calls. False if it
+// has finished.
 bool IsKilledAfter(int calls, const std::function<void()>& work) {
   const pid_t child = ::fork();
   if (child == 0) {
     if (::ptrace(PTRACE_TRACEME, 0, nullptr, nullptr) == 0 && ::raise(SIGSTOP) == 0) work();
     ::_exit(0);
   }
-  // It stops at the entry to each call, and at its exit.
-  for (int stops = 0, status = 0; ::waitpid(child, &status, 0) > 0 && WIFSTOPPED(status); ++stops) {
-    if (stops == 2 * calls) return ::kill(child, SIGKILL) == 0 && ::waitpid(child, &status, 0) > 0;
+  for (int status = 0; ::waitpid(child, &status, 0) > 0 && WIFSTOPPED(status);) {
+    if (WSTOPSIG(status) == SIGSTOP)
+      ::ptrace(PTRACE_SETOPTIONS, child, nullptr, long{PTRACE_O_TRACESYSGOOD});
+    if (EntersCountedCall(child) && calls-- == 0)
+      return ::kill(child, SIGKILL) == 0 && ::waitpid(child, &status, 0) > 0;
     ::ptrace(PTRACE_SYSCALL, child, nullptr, nullptr);
   }
   return false;
@@ -77,7 +93,8 @@ class LinkedBackupTest : public testing::Test {
         .status();
   }
   void ExpectOldData() {
-    EXPECT_TRUE(ReadFile(folder_.At(kSegment)).value_or("") == SegmentContents());
+    static const std::string kContents = SegmentContents();
+    EXPECT_TRUE(ReadFile(folder_.At(kSegment)).value_or("") == kContents);
     EXPECT_EQ(ReadFile(folder_.At(kTranslog)).value_or(""), "old");
   }
   void ChownAll(uid_t owner) {
@@ -151,6 +168,9 @@ TEST_F(LinkedBackupTest, StaysInTheVolumeIfTheStateIsOnAnotherFileSystem) {
 }
 
 TEST_F(LinkedBackupTest, IsCompleteOrAbsentAfterACrashAtAnySystemCall) {
+  // A process makes more calls in its first backup, to initialize its libraries.
+  BackUp(&copies_);
+  ASSERT_EQ(copies_.Remove(backup_), OkStatus());
   int calls = 0, complete = 0;
   for (; IsKilledAfter(calls, [this] { BackUp(&copies_); }) && !HasFailure(); ++calls) {
     SCOPED_TRACE(calls);
