@@ -2,10 +2,11 @@
 #include <sstream>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/attention/rules.h"
-#include "controller/model/update_command.h"
+#include "controller/model/local_host.h"
 #include "controller/model/version.h"
 
 namespace drover::attention {
@@ -122,9 +123,8 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.summary += is_refused ? " refuses Drover's login"
                                : " cannot be checked, because the controller cannot read a file";
     text.reason = sample.error;
-    text.command = !rollout::IsOnLocalHost(cluster.spec)
-                       ? rollout::UpdateClusterCommand(cluster.spec.name)
-                       : "";
+    text.command =
+        !rollout::IsOnLocalHost(cluster.spec) ? printed::UpdateCluster(cluster.spec.name) : "";
   } else if (sample.fault == pb::ATTENTION_KIND_CLUSTER_UNREACHABLE) {
     text.summary += " is unreachable";
     if (!sample.verdict) {
@@ -143,7 +143,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.summary += " runs mixed versions";
     text.reason = sample.version;
     if (!cluster.spec.service)
-      text.command = "drover upgrade " + cluster.spec.name + " --to " + NewestVersionIn(sample);
+      text.command = printed::Upgrade(cluster.spec.name, NewestVersionIn(sample));
     if (!cluster.rollouts.empty() && cluster.rollouts.front().kind() == pb::ROLLOUT_KIND_UPGRADE &&
         cluster.rollouts.front().state() != pb::ROLLOUT_STATE_SUCCEEDED &&
         cluster.rollouts.front().to_version() == NewestVersionIn(sample))
@@ -155,7 +155,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     AdviseOnCluster(state, cluster, &text);
   if (sample.fault == pb::ATTENTION_KIND_CLUSTER_NODE_MISSING &&
       !rollout::IsOnLocalHost(cluster.spec) && MayBeRetired(state, sample))
-    text.reason += "\nIf it is gone for good: " + rollout::UpdateClusterCommand(cluster.spec.name);
+    text.reason += "\nIf it is gone for good: " + printed::UpdateCluster(cluster.spec.name);
   text.reason += HowToCreateContainers(cluster, sample);
   // The health of a service comes from the agents.
   const bool agents_pending =
@@ -191,7 +191,7 @@ void AddUnlisted(const Cluster& cluster, const Sample& sample, Result* result) {
 void AddWriteBlocks(const Cluster& cluster, const Sample& sample, Result* result) {
   const std::string& name = cluster.spec.name;
   const ItemText text{"cluster " + name + " blocks", name + " refuses writes", sample.write_blocks,
-                      "drover repair " + name + " --plan"};
+                      printed::Diagnose(name)};
   AddItem(pb::ATTENTION_KIND_CLUSTER_WRITES_BLOCKED, pb::SEVERITY_WARNING, text,
           sample.write_blocks_since, result)
       .add_clusters(name);
@@ -203,7 +203,7 @@ void AddFileDowngrade(const Cluster& cluster, const Sample& sample, Result* resu
   const std::string& name = cluster.spec.name;
   const ItemText text{"cluster " + name + " files",
                       name + " has an older version in its Compose file", cluster.file_downgrade,
-                      "drover repair " + name + " --plan"};
+                      printed::Diagnose(name)};
   AddItem(pb::ATTENTION_KIND_CLUSTER_FILE_DOWNGRADE, pb::SEVERITY_WARNING, text, Time(), result)
       .add_clusters(name);
 }

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
 
@@ -175,7 +176,7 @@ void AddInfrastructureItems(const State& state, Result* result) {
     if (!cluster.sample || !cluster.sample->expiring_certificate) continue;
     const pb::NodeCertificate& certificate = *cluster.sample->expiring_certificate;
     AddCertificate("node " + certificate.node() + " in " + name, ToTime(certificate.expires_at()),
-                   state.now, "renew its files, and then restart it", "drover restart " + name,
+                   state.now, "renew its files, and then restart it", printed::Restart(name),
                    result)
         .add_clusters(name);
   }

@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "common/health/node_verdict.h"
 #include "controller/attention/rules.h"
 #include "controller/model/display_name.h"
-#include "controller/model/log_command.h"
 #include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::attention {
@@ -74,25 +74,24 @@ std::string VerdictLine(const Cluster& cluster, const Sample& sample) {
 ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const AilingNode& node) {
   const std::string& name = cluster.spec.name;
   const std::string who = name + ": " + NodeLabel(cluster, node) + " ";
-  ItemText text{
-      "cluster " + name + " node " + PlaceOf(node.member), who + WithoutRootCause(node.health),
-      VerdictLine(cluster, sample),
-      rollout::LogCommand(node.member.host(), node.member.project(), node.member.service()),
-      pb::ACTION_PURPOSE_READ_LOG};
+  ItemText text{"cluster " + name + " node " + PlaceOf(node.member),
+                who + WithoutRootCause(node.health), VerdictLine(cluster, sample),
+                printed::Log(node.member.host(), node.member.project(), node.member.service()),
+                pb::ACTION_PURPOSE_READ_LOG};
   if (!node.health.root_cause().empty()) text.reason += "\n" + node.health.root_cause();
   if (Is(node, health::Cause::kRejectsRequests)) {
     text.reason += "\n" + rollout::FullHeapRemedy() + " first";
-    text.command = "drover restart " + name;
+    text.command = printed::Restart(name);
     text.purpose = pb::ACTION_PURPOSE_UNSPECIFIED;
   }
   if (Is(node, health::Cause::kDiskFull) || Is(node, health::Cause::kHealthCheck)) {
-    text.command = "drover repair " + name + " --plan";
+    text.command = printed::Diagnose(name);
     text.purpose = pb::ACTION_PURPOSE_DIAGNOSE;
   }
   if (!WasRestartedAfterCrash(node) || ProgressOf(cluster, node) == nullptr) return text;
   const pb::Rollout& last = cluster.rollouts.front();
   if (node.health.restarts() > 1 && last.has_ended_at())
-    text.reason += "\nIf its image is at fault: drover restart " + name + " --image IMAGE";
+    text.reason += "\nIf its image is at fault: " + printed::Restart(name) + " --image IMAGE";
   if (last.kind() != pb::ROLLOUT_KIND_UPGRADE || last.state() != pb::ROLLOUT_STATE_SUCCEEDED)
     return text;
   const uint32_t crashes = node.health.restarts();

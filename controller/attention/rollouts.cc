@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
@@ -299,7 +300,7 @@ bool IsDown(const pb::MemberProgress& node) {
 }
 
 void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text) {
-  text->command = "drover repair " + cluster.spec.name;
+  text->command = printed::Repair(cluster.spec.name);
   // The item of that host says what to do.
   const auto is_gone = [&cluster](const Host& host) {
     return !host.connected &&

@@ -1,6 +1,7 @@
 // What operators ask of a campaign.
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/campaign/engine.h"
 
 namespace drover::campaign {
@@ -127,14 +128,14 @@ Status CanSkip(const Campaign& c, const Asked& asked) {
   if (!runs && standing != Standing::kDone) return OkStatus();
   return FailedPrecondition("cluster " + asked.skip + " is " + Name(standing) +
                             " and cannot be skipped" +
-                            (runs ? "; first run drover rollout pause " + asked.skip : ""));
+                            (runs ? "; first run " + printed::Pause(asked.skip) : ""));
 }
 
 Status CanResume(const Campaign& c, const Asked& asked) {
   if (!asked.skip.empty()) return CanSkip(c, asked);
   if (asked.retry || IsClosed(c.phase)) return OkStatus();
   return Refuse(c, c.phase == Phase::kAsking
-                       ? "is not paused, but needs an approval; run drover rollout approve " + c.id
+                       ? "is not paused, but needs an approval; run " + printed::Approve(c.id)
                        : "is not paused; to retry failed clusters, add --retry");
 }
 
@@ -146,7 +147,7 @@ Status CanApprove(const Campaign& c, const Asked& asked) {
     return Refuse(c, "is not waiting for an approval of " + asked.cluster);
   }
   if (IsClosed(c.phase))
-    return Refuse(c, "is " + Name(c.phase) + "; first run drover rollout resume " + c.id);
+    return Refuse(c, "is " + Name(c.phase) + "; first run " + printed::Resume(c.id));
   if (ApprovesWave(c, asked)) return OkStatus();
   if (asked.wave)
     return Refuse(c, "is not waiting for an approval of wave " + std::to_string(*asked.wave + 1));
@@ -157,7 +158,7 @@ Status CanApprove(const Campaign& c, const Asked& asked) {
   }
   if (asking == nullptr) return Refuse(c, "is not waiting for an approval");
   return FailedPrecondition(asking->name + " must be approved by name (" + asking->reason +
-                            "); run drover rollout approve " + c.id + " --cluster " + asking->name);
+                            "); run " + printed::Approve(c.id) + " --cluster " + asking->name);
 }
 
 void RecordRequest(Engine& e, const Asked& asked) {

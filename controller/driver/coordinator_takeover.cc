@@ -1,6 +1,7 @@
 // The route to a goal, and how the start of a plan ends the open rollout.
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "common/base/version_range.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/live_coordinator.h"
@@ -107,8 +108,7 @@ Status LiveCoordinator::CompleteTakeover(rollout::PlanRequest* request) {
   // The new plan would not ask for it.
   if (rollout::AwaitsApproval(open) && request->kind != rollout::Kind::kRollback) {
     return FailedPrecondition("rollout " + open.id.str() +
-                              " needs an approval. To end it: drover rollout abort " +
-                              open.id.str());
+                              " needs an approval. To end it: " + printed::Abort(open.id.str()));
   }
   DROVER_RETURN_IF_ERROR(rollout::CanAsk(open, rollout::Request::kHandOver));
   rollout::Takeover& takeover = request->takeover.emplace();

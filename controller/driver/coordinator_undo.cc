@@ -1,6 +1,7 @@
 // The plans of rollbacks and reverts.
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/new_id.h"
@@ -93,12 +94,12 @@ StatusOr<rollout::RollbackChoice> ChooseWithoutUpgrade(const rollout::UpgradeHis
     const auto request = rollout::UndoRequest(*by_hand, 1, world);
     if (request.ok()) return rollout::RollbackChoice{*std::move(by_hand), 1, *request};
     const std::string& newest = by_hand->plan->Target();
-    return FailedPrecondition("Drover did not upgrade the nodes that run " + newest +
-                              ", so it has no backup from before that, and they cannot be rebuilt "
-                              "from replicas: " +
-                              rollout::FindWayBack(*by_hand, &world.cluster, 1).because +
-                              ". To upgrade the other nodes: drover upgrade " + spec.name +
-                              " --to " + newest);
+    return FailedPrecondition(
+        "Drover did not upgrade the nodes that run " + newest +
+        ", so it has no backup from before that, and they cannot be rebuilt "
+        "from replicas: " +
+        rollout::FindWayBack(*by_hand, &world.cluster, 1).because +
+        ". To upgrade the other nodes: " + printed::Upgrade(spec.name, newest));
   }
   if (const rollout::Rollout* last = history.LastUpgrade())
     return rollout::ChooseRollback(history, last->id.str(), 0, &world);
@@ -262,8 +263,8 @@ Status LiveCoordinator::CheckStillFits(const rollout::Plan& plan, Refusal* refus
   refusal->changes = changes;
   return FailedPrecondition(
       "the plan is stale: rollout " + id.str() +
-      " has changed since this plan was created; plan again: drover rollout " +
-      (plan.Reverts() ? "revert " + plan.undo->reverts : "rollback " + id.str()));
+      " has changed since this plan was created; plan again: " +
+      (plan.Reverts() ? printed::Revert(plan.undo->reverts) : printed::RollbackOf(id.str())));
 }
 
 }  // namespace drover::driver

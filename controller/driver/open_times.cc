@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "common/base/time_zone.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/gate/opening.h"
@@ -94,7 +95,7 @@ Status MayResume(const rollout::Rollout& rollout, Time now,
   return FailedPrecondition(
       "rollout " + rollout.id.str() +
       " has not stopped a node yet, and can continue only in a maintenance window: " +
-      check.evidence + ". Resume it then, or now: drover rollout resume " + rollout.id.str() +
+      check.evidence + ". Resume it then, or now: " + printed::Resume(rollout.id.str()) +
       " --outside-window --reason TEXT");
 }
 

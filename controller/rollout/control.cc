@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
@@ -175,9 +176,8 @@ Status CanRelease(const Rollout& rollout, const Asked& asked) {
                               " down; when the host is ready, run drover host undrain " + host);
   }
   if (const Hold* hold = FindHold(rollout, PauseCause::kCampaign); hold != nullptr && !releases) {
-    return FailedPrecondition(
-        "rollout " + id + " is paused by its campaign; to continue, run drover rollout resume " +
-        hold->campaign);
+    return FailedPrecondition("rollout " + id + " is paused by its campaign; to continue, run " +
+                              printed::Resume(hold->campaign));
   }
   return asked.skip.empty() ? OkStatus() : CanSkip(rollout, asked.skip);
 }
@@ -306,9 +306,8 @@ Status CanAsk(const Rollout& rollout, const Asked& asked) {
       }
       // Where the cluster is down, what it has taken over would keep it from its end.
       if (rollout.plan->undo && rollout.phase == Phase::kChecking) {
-        return FailedPrecondition("rollout " + id +
-                                  " is still running its preflight checks; drover rollout pause " +
-                                  id + " stops it after them");
+        return FailedPrecondition("rollout " + id + " is still running its preflight checks; " +
+                                  printed::Pause(id) + " stops it after them");
       }
       if (const std::string why = StandsBetween(rollout); !why.empty()) {
         return FailedPrecondition(why);

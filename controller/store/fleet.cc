@@ -1,3 +1,4 @@
+#include "common/base/printed_commands.h"
 #include "controller/store/sql_store.h"
 
 namespace drover::store {
@@ -42,8 +43,8 @@ TokenRecord ReadToken(const Use& row) {
 
 Status NameTaken(const std::string& name) {
   return AlreadyExists("a host named " + name +
-                       " is enrolled already. If this host replaces it, run `drover host revoke " +
-                       name + "` and join again");
+                       " is enrolled already. If this host replaces it, run `" +
+                       printed::RevokeHost(name) + "` and join again");
 }
 
 Status TokenUnknown() {

@@ -11,6 +11,17 @@ NUMBER = re.compile(r"\d+(?:\.\d+)?")
 EVENT_KIND = re.compile(r"[a-z_]+\.[a-z_]*")
 # The first argument of the functions that record an event, and the first field of a Record.
 RECORDED = re.compile(r'(?:\b(?:Say|Record|EventOf)\(|\.kind = |\.Add\(\{|\{(?="[^"]*", "", "",))([^,;]*)')
+RECOVERY = re.compile(
+    r"drover (upgrade|restart|rollback|repair|cluster adopt|rollout ($|pause|resume|approve|abort|close|revert|rollback))")
+SPELL_COMMANDS = {
+    # The help.
+    "controller/cli/examples.cc", "controller/cli/help.cc",
+    # The words of earlier releases, and a table of templates.
+    "controller/cli/facts.cc", "controller/rollout/wait.cc",
+    # Sentences that name a command without its arguments.
+    "agent/compose/move/move_command.cc", "agent/compose/move/move_plan.cc", "agent/compose/move/move_run.cc",
+    "controller/rollout/planning/paths.cc", "controller/rollout/rollback/undo_validation.cc", "controller/store/database.h",
+}
 
 
 def read(path: str | Path) -> str:
@@ -39,6 +50,12 @@ class ManualTest(unittest.TestCase):
         self.assertIn("troubleshooting.md", dict(messages))
         stale = [(page, text) for page, text in messages if any(part.strip() not in printed for part in text.split("…"))]
         self.assertEqual(stale, [])
+
+    def test_one_module_builds_the_recovery_commands(self) -> None:
+        paths = [path for name in ("agent", "common", "controller", "web") for path in (ROOT / name).rglob("*")]
+        spelled = {str(path.relative_to(ROOT)) for path in paths
+                   if path.suffix in (".cc", ".h") and any(RECOVERY.search(text) for text in literals(read(path)))}
+        self.assertEqual(spelled, SPELL_COMMANDS, "use common/base/printed_commands.h")
 
     def test_quoted_figures_are_the_recorded_ones(self) -> None:
         recorded = re.findall(r"^\| `([^`]+)` \| (?!sample)[^|]+\|([^|]+)\|", read("docs/internals/benchmarks.md"), re.MULTILINE)

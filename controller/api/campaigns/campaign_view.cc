@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "common/base/printed_commands.h"
 #include "controller/api/convert/actions.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/release_lookup.h"
@@ -123,9 +124,8 @@ void AddAction(const campaign::Campaign& campaign, pb::ActionKind kind,
   action->set_kind(kind);
   action->set_purpose(PurposeOfRequest(kind, asked.retry));
   action->set_text(text);
-  action->set_command("drover rollout " + word + " " + campaign.id +
-                      (asked.retry ? " --retry" : "") + (asked.now ? " --now" : "") +
-                      (asked.skip.empty() ? "" : " " + asked.skip) +
+  action->set_command(printed::Request(word, campaign.id) + (asked.retry ? " --retry" : "") +
+                      (asked.now ? " --now" : "") + (asked.skip.empty() ? "" : " " + asked.skip) +
                       (asked.cluster.empty() ? "" : " --cluster " + asked.cluster) +
                       (asked.wave ? " --wave " + std::to_string(*asked.wave + 1) : ""));
   action->set_member(asked.skip.empty() ? asked.cluster : asked.skip);

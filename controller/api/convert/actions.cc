@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cctype>
 
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/api/convert/costs.h"
-#include "controller/model/log_command.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/gate/opening.h"
@@ -68,7 +68,7 @@ class Offer {
     if (!rollout::CanAsk(rollout_, asked).ok()) return;
     const bool retries = PauseCauseOf(rollout_) == PauseCause::kFailure;
     pb::Action action = MakeAction(PurposeOfRequest(KindOf(asked), retries), text,
-                                   "drover rollout " + Name(asked.request) + " " + id_, cost);
+                                   printed::Request(Name(asked.request), id_), cost);
     action.set_kind(KindOf(asked));
     action.set_call(CallOf(asked.request));
     action.set_member(asked.skip.empty() ? member : asked.skip);
@@ -100,7 +100,7 @@ class Offer {
     Add(pb::ACTION_PURPOSE_REVERT,
         "Returns to the data and version from before " +
             (first.empty() ? "this rollback" : "rollback " + first) + ".",
-        "drover rollout revert " + id_, CostOfRevert(rollout_));
+        printed::Revert(id_), CostOfRevert(rollout_));
   }
 
   void Close() {
@@ -108,8 +108,7 @@ class Offer {
         "If the cluster's endpoints or credentials have changed: correct its file.",
         "drover cluster apply FILE");
     Add(pb::ACTION_PURPOSE_CLOSE,
-        "If it cannot finish: ends it, and lists what is left to do by hand.",
-        "drover rollout close " + id_);
+        "If it cannot finish: ends it, and lists what is left to do by hand.", printed::Close(id_));
   }
 
   // A repair that kept the version can be rolled back too, but only `drover repair` advises that.
@@ -135,7 +134,7 @@ class Offer {
     if (!tier) return;
     const Rollout* upgrade = Known(id);
     Add(pb::ACTION_PURPOSE_ROLL_BACK, text,
-        "drover rollout rollback " + id + (wanted == 0 ? "" : " --tier " + std::to_string(wanted)),
+        printed::RollbackOf(id) + (wanted == 0 ? "" : " --tier " + std::to_string(wanted)),
         CostOfRollback(upgrade == nullptr ? rollout_ : *upgrade, *tier));
     actions_.back().set_kind(kind);
   }
@@ -222,7 +221,7 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
   if (const rollout::Hold* hold = FindHold(rollout, PauseCauseOf(rollout))) {
     if (!hold->campaign.empty()) {
       return offer->Add(pb::ACTION_PURPOSE_CONTINUE, "Resumes the campaign that paused it.",
-                        "drover rollout resume " + hold->campaign);
+                        printed::Resume(hold->campaign));
     }
     if (!hold->denied_by.empty()) {
       return offer->Ask({Request::kApprove, "", ""},
@@ -296,7 +295,7 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
     // After a return, that would be the log of the previous container.
     if (LacksAgent(rollout, *member) || HasReturned(rollout)) continue;
     offer->Add(pb::ACTION_PURPOSE_READ_LOG, "Shows more of the log of " + member->name + ".",
-               rollout::LogCommand(member->host, member->project, member->service));
+               printed::Log(member->host, member->project, member->service));
   }
   if (failed.empty()) offer->Show();
 }
@@ -317,15 +316,14 @@ bool LeftOldNodes(const Rollout& rollout) {
 void AddFailed(const Rollout& rollout, Offer* offer) {
   if (rollout.plan->request.repair) {
     offer->Add(pb::ACTION_PURPOSE_DIAGNOSE, "Diagnoses the nodes again.",
-               "drover repair " + rollout.plan->spec.name);
+               printed::Repair(rollout.plan->spec.name));
     return offer->RollBackLastUpgrade();
   }
   const rollout::Plan& plan = *rollout.plan;
   const std::string& cluster = plan.spec.name;
-  const std::string image =
-      plan.request.image.empty() ? "" : " --image " + ShellWord(plan.request.image);
+  const std::string image = printed::Option("--image", plan.request.image);
   const std::string target =
-      cluster + (plan.request.from_files ? " --from-files" : "") + " --to " + plan.Target();
+      (plan.request.from_files ? " --from-files" : "") + printed::Option("--to", plan.Target());
   const bool stale = rollout.refused == rollout::Refused::kStale;
   const bool upgrade = plan.request.kind == Kind::kUpgrade;
   if (plan.request.KeepsContainers()) {
@@ -333,13 +331,14 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
     return offer->Events();
   }
   if (stale && plan.request.kind == Kind::kRestart) {
-    offer->Add(
-        pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan, and asks.",
-        plan.request.from_files ? "drover upgrade " + target : "drover restart " + cluster + image);
+    offer->Add(pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan, and asks.",
+               plan.request.from_files ? printed::Upgrade(cluster) + target
+                                       : printed::Restart(cluster) + image);
     return offer->Show();
   }
   if (stale && upgrade && !offer->CanRollBack()) {
-    offer->Add(pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan.", "drover plan " + target + image);
+    offer->Add(pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan.",
+               "drover plan " + cluster + target + image);
     return offer->Show();
   }
   offer->Show();
@@ -352,15 +351,16 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
         : image.empty() ? ""
                         : "uses the same image; if that is at fault, name a fixed one";
     offer->Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
-               "drover upgrade " + target + (needs_fix ? " --image IMAGE" : image), cost);
+               printed::Upgrade(cluster) + target + (needs_fix ? " --image IMAGE" : image), cost);
   }
   if (plan.undo && !plan.undo->rollout.empty()) {
     offer->RollBack("Creates a new rollback plan.", plan.undo->rollout);
   } else if (offer->CanRollBack()) {
     offer->RollBack();
   } else if (upgrade) {
-    offer->Add(pb::ACTION_PURPOSE_INSPECT, "Checks " + cluster + " again, and changes nothing.",
-               (plan.request.from_files ? "drover plan " : "drover cluster check ") + target);
+    offer->Add(
+        pb::ACTION_PURPOSE_INSPECT, "Checks " + cluster + " again, and changes nothing.",
+        (plan.request.from_files ? "drover plan " : "drover cluster check ") + cluster + target);
   }
 }
 
@@ -409,7 +409,7 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
       // The upgrade that is back had not reached these nodes.
       if (rollout.plan->Reverts() && !rollout.plan->others.empty()) {
         offer.Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
-                  "drover upgrade " + rollout.plan->spec.name + " --to " + rollout.plan->Target());
+                  printed::Upgrade(rollout.plan->spec.name, rollout.plan->Target()));
       }
       break;
     case Phase::kPlanned:
@@ -422,7 +422,7 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
   if (HasEnded(rollout.phase)) {
     for (const auto& [node, host] : rollout::NodesLeftDrained(rollout)) {
       offer.Add(pb::ACTION_PURPOSE_UNDO_HOOKS, "Verifies " + node + " again, and undoes its hooks.",
-                "drover restart " + rollout.plan->spec.name + " " + ShellOption("--members", node));
+                printed::Restart(rollout.plan->spec.name) + " " + ShellOption("--members", node));
     }
   }
   const bool rests = rollout.phase == Phase::kPaused || HasEnded(rollout.phase);

@@ -2,6 +2,7 @@
 // Declared in actions.h.
 #include <optional>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/api/convert/actions.h"
 #include "controller/rollout/holds.h"
@@ -20,10 +21,10 @@ std::string GoalCommand(const Plan& plan) {
   const std::string& cluster = plan.spec.name;
   if (plan.OfService() || request.KeepsContainers() || request.restored || plan.Reverts())
     return "";
-  if (plan.undo) return "drover rollback " + cluster;
-  if (request.repair && request.image.empty()) return "drover repair " + cluster;
+  if (plan.undo) return printed::Rollback(cluster);
+  if (request.repair && request.image.empty()) return printed::Repair(cluster);
   const bool is_upgrade = plan.ChangesVersion() || request.MovesCompanions() || request.repair;
-  std::string command = (is_upgrade ? "drover upgrade " : "drover restart ") + cluster;
+  std::string command = is_upgrade ? printed::Upgrade(cluster) : printed::Restart(cluster);
   if (request.from_files) command += " --from-files";
   if (is_upgrade)
     command += " --to " + (request.final_version.empty() ? plan.Target() : request.final_version);
@@ -41,7 +42,7 @@ std::string GoalCommand(const Plan& plan) {
 bool IsOfLastUpgrade(const pb::Action& action, const Rollout& rollout,
                      const rollout::UpgradeHistory* history) {
   const Rollout* last = history == nullptr ? &rollout : history->LastUpgrade();
-  return last != nullptr && action.command() == "drover rollout rollback " + last->id.str();
+  return last != nullptr && action.command() == printed::RollbackOf(last->id.str());
 }
 
 std::optional<pb::Action> WayOn(const pb::Action& action, const Rollout& rollout) {
@@ -79,7 +80,7 @@ std::optional<pb::Action> WayOn(const pb::Action& action, const Rollout& rollout
 std::vector<pb::Action> NextSteps(const Rollout& rollout, const rollout::UpgradeHistory* history,
                                   const std::vector<pb::Action>& actions) {
   const Plan& plan = *rollout.plan;
-  const std::string roll_back = "drover rollback " + plan.spec.name;
+  const std::string roll_back = printed::Rollback(plan.spec.name);
   const bool is_rollback = plan.undo && !plan.Reverts();
   std::optional<pb::Action> on, back, abort;
   bool is_back_first = false;

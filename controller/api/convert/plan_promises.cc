@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/base/printed_commands.h"
 #include "controller/api/convert/drain.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
@@ -74,8 +75,7 @@ void PromisesToProto(const rollout::Plan& plan, pb::Plan* out) {
     out->add_promises("prepares now, and stops the first node in a maintenance window");
   }
   if (!rollout::AsksAtStart(plan)) return;
-  out->add_promises("before anything stops it pauses, until drover rollout approve " +
-                    plan.id.str());
+  out->add_promises("before anything stops it pauses, until " + printed::Approve(plan.id.str()));
 }
 
 }  // namespace drover::api

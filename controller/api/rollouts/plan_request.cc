@@ -1,4 +1,5 @@
 #include "controller/api/rollouts/plan_request.h"
+#include "common/base/printed_commands.h"
 #include "common/base/version_range.h"
 #include "controller/api/convert/convert.h"
 
@@ -24,8 +25,8 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
       return InvalidArgument("a restart keeps the version: omit to_version, or plan an upgrade");
     }
   } else if (request.kind() == pb::ROLLOUT_KIND_ROLLBACK) {
-    return InvalidArgument(
-        "a rollback is planned from the rollout that it undoes: run drover rollout rollback ID");
+    return InvalidArgument("a rollback is planned from the rollout that it undoes: run " +
+                           printed::RollbackOf("ID"));
   } else if (request.kind() != pb::ROLLOUT_KIND_UPGRADE) {
     return InvalidArgument("the kind of rollout is missing: expected upgrade or restart");
   }

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "common/base/printed_commands.h"
 #include "controller/cli/commands/plan.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
@@ -65,9 +66,9 @@ std::string Question(const v1::Campaign& draft) {
 
 Exit FailStart(Session& session, const grpc::Status& status) {
   if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return session.Fail(status);
-  return session.Fail(
-      "this controller is older than drover " + session.env().version +
-      " and has no campaigns; upgrade one cluster and one hop at a time: drover upgrade CLUSTER");
+  return session.Fail("this controller is older than drover " + session.env().version +
+                      " and has no campaigns; upgrade one cluster and one hop at a time: " +
+                      printed::Upgrade("CLUSTER"));
 }
 
 Exit Follow(Session& session, CampaignStub& stub, const v1::Campaign& campaign,

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/printed_commands.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/repair.h"
@@ -111,9 +112,8 @@ class RouteFollower {
     session_.Fail(std::string("refused: nothing was changed, because this needs ") +
                   (route_.needs_person() ? "an answer in a terminal. To override that pause:"
                                          : "--continue. To do it:"));
-    const std::string next = route_.needs_person()
-                                 ? "drover rollout resume " + route_.rollout().id()
-                                 : command_.typed + " --continue --yes";
+    const std::string next = route_.needs_person() ? printed::Resume(route_.rollout().id())
+                                                   : command_.typed + " --continue --yes";
     session_.SayLines({Line("  " + Sanitize(next), Tone::kBold).KeepWhole()});
     return exit;
   }
@@ -208,7 +208,7 @@ Exit ExitByNodes(Session& session, const std::string& cluster) {
   if (!now || !now->has_verdict() || now->verdict().state() == "unknown" ||
       std::cmp_greater_equal(now->verdict().nodes_up(), now->members_size()))
     return Exit::kOk;
-  session.Say("Not every node is in the cluster. To see why: drover repair " + cluster,
+  session.Say("Not every node is in the cluster. To see why: " + printed::Repair(cluster),
               Tone::kWarn);
   return Exit::kProblems;
 }

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/cli/answers.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/host_add/command.h"
@@ -84,9 +85,8 @@ Exit Revoke(Session& session, const HostArgs& args) {
        local::RegisteredClusters(session).value_or(std::vector<local::ClusterFile>())) {
     if (!file.is_service &&
         std::ranges::count(file.members, found.host().name(), &local::ServiceRef::host) > 0)
-      session.Say("Cluster " + file.name +
-                  " still lists a node there. If it is gone for good: drover host add --cluster " +
-                  file.name);
+      session.Say("Cluster " + file.name + " still lists a node there. If it is gone for good: " +
+                  printed::UpdateCluster(file.name));
   }
   return exit;
 }

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "common/base/files.h"
+#include "common/base/printed_commands.h"
 #include "controller/cli/backup/backup.h"
 #include "controller/cli/backup/restic.h"
 #include "controller/cli/commands/campaign.h"
@@ -99,7 +100,7 @@ Exit StartAndUpgrade(Session& session, const PlanArgs& args) {
 // One cluster, or a campaign over several.
 Exit Roll(Session& session, const SeveralArgs& args) {
   const std::string command =
-      args.kind == v1::ROLLOUT_KIND_RESTART ? "drover restart" : "drover upgrade";
+      args.kind == v1::ROLLOUT_KIND_RESTART ? printed::Restart("") : printed::Upgrade("");
   const Status which = CheckWhich(args, command);
   if (!which.ok()) return session.Fail(which);
   if (args.dry_run)

@@ -1,6 +1,7 @@
 #include "controller/cli/commands/plan_args.h"
 
 #include <algorithm>
+#include "common/base/printed_commands.h"
 #include "common/base/version_range.h"
 #include "common/base/words.h"
 
@@ -128,7 +129,8 @@ std::string TargetOptions(const PlanArgs& args) {
 std::string UpgradeCommand(const PlanArgs& args) {
   const bool restarts = args.kind == v1::ROLLOUT_KIND_RESTART;
   std::string command =
-      (restarts ? "drover restart " : "drover upgrade ") + args.cluster + TargetOptions(args);
+      (restarts ? printed::Restart(args.cluster) : printed::Upgrade(args.cluster)) +
+      TargetOptions(args);
   if (!args.members.empty()) command += " --members " + ShellWord(Joined(args.members, ","));
   for (const std::string& version : args.via) command += " --via " + version;
   if (!args.image.empty() && (!args.to.empty() || args.from_files || restarts))

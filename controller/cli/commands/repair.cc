@@ -1,5 +1,6 @@
 #include "controller/cli/commands/repair.h"
 
+#include "common/base/printed_commands.h"
 #include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/cli/commands/cluster_now.h"
@@ -152,8 +153,8 @@ Exit StartRepair(Session& session, const RepairArgs& args, const v1::Plan& plan)
   const bool is_confirmed = args.yes || (args.has_moved && plan.kind() == v1::ROLLOUT_KIND_RESTART);
   if (!session.Confirm("\nStart " + plan.to_version() + " now?", is_confirmed)) {
     session.Say(args.has_moved ? "not started: the data is on its volume, but OpenSearch is "
-                                 "stopped. To continue: drover repair " +
-                                     session.local()->cluster
+                                 "stopped. To continue: " +
+                                     printed::Repair(session.local()->cluster)
                                : "not started: nothing was changed");
     return Exit::kError;
   }
@@ -187,11 +188,10 @@ Exit StartDownNodes(Session& session, const RepairArgs& args, const std::functio
   }
   if (!response.has_plan() || IsBlocked(response.plan())) {
     session.Show(response, RenderRepair(response, session.OutView()));
-    session.Say(
-        args.has_moved
-            ? "The data is on its volume, but OpenSearch is stopped. After a fix: drover repair " +
-                  session.local()->cluster
-            : "Nothing was changed. After a fix, run the same command again.");
+    session.Say(args.has_moved
+                    ? "The data is on its volume, but OpenSearch is stopped. After a fix: " +
+                          printed::Repair(session.local()->cluster)
+                    : "Nothing was changed. After a fix, run the same command again.");
     return args.has_moved ? Exit::kError : Exit::kRefused;
   }
   session.Explain(RenderRepair(response, ExplanationView(session)));
@@ -231,7 +231,7 @@ Exit ShowMoveCommands(Session& session, const RepairArgs& args,
   last.set_text(
       "That shows its plan first, and leaves the node stopped. In a cluster that serves, start "
       "each node before you move the next:");
-  last.set_command("drover repair " + args.cluster);
+  last.set_command(printed::Repair(args.cluster));
   session.Show(shown, RenderAdvice(shown.advice(), session.OutView()));
   return args.plan_only ? Exit::kOk : Exit::kRefused;
 }

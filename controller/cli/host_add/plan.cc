@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "common/yaml/yaml_file.h"
 #include "controller/cli/host_add/embedded.h"
@@ -92,10 +93,9 @@ Status PlanJoin(const std::string& destination, const HostFacts& host, const Fle
   // The controller recognizes a repeated join, and refuses any other.
   if (!host.enrollment.pending &&
       std::ranges::count(fleet.hosts, plan.name, &FleetHost::name) > 0) {
-    return AlreadyExists(
-        "another machine is enrolled as " + plan.name +
-        ", or this one has lost its identity. To replace it, first run `drover host revoke " +
-        ShellWord(plan.name) + "`. " + kNameAdvice);
+    return AlreadyExists("another machine is enrolled as " + plan.name +
+                         ", or this one has lost its identity. To replace it, first run `" +
+                         printed::RevokeHost(plan.name) + "`. " + kNameAdvice);
   }
   if (!host.enrollment.host_id.empty()) {
     plan.notes.emplace_back("the controller has revoked or forgotten this host; it enrolls again");

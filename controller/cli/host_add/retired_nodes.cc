@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "common/rpc/channel.h"
 #include "controller/cli/answers.h"
@@ -31,9 +32,8 @@ StatusOr<std::vector<local::ServiceRef>> FindRetiredServices(Session& session,
       return one.name() == place.host() && !one.revoked() && !one.connected();
     });
     if (node.node_id().empty() && host != hosts.hosts().end())
-      session.Say("Host " + place.host() +
-                      " is not connected. If it is gone for good, run drover host revoke " +
-                      ShellWord(place.host()) + ", and then this command again.",
+      session.Say("Host " + place.host() + " is not connected. If it is gone for good, run " +
+                      printed::RevokeHost(place.host()) + ", and then this command again.",
                   Tone::kWarn);
   }
   const bool has_left =

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/programs.h"
@@ -26,7 +27,7 @@ StatusOr<std::string> RunMoveData(Session& session, const VolumeChoices& choices
   if (output.text.starts_with(prefix)) return FailedPrecondition(output.text.substr(prefix.size()));
   return Aborted("drover-agent move-data has ended early" +
                  (output.text.empty() ? "" : " (" + output.text + ")") +
-                 ". To continue: drover repair " + session.local()->cluster);
+                 ". To continue: " + printed::Repair(session.local()->cluster));
 }
 
 }  // namespace

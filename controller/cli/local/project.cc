@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/files.h"
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/cli/answers.h"
@@ -167,10 +168,9 @@ std::string Inspection::DescribeDown(const std::string& path) const {
   for (const InspectedNode& node : nodes) {
     if (!node.down.empty()) parts.push_back(node.service.service + " " + node.down);
   }
-  return parts.empty()
-             ? ""
-             : ListInWords(parts) + ". To see why, and to start it safely: drover repair " +
-                   ShellWord(path);
+  return parts.empty() ? ""
+                       : ListInWords(parts) +
+                             ". To see why, and to start it safely: " + printed::Repair(path);
 }
 
 const ClusterFile* SameCluster(const ClusterFiles& registered, const ClusterFile& file) {
@@ -219,8 +219,8 @@ StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::s
   if (const std::string& error = found.discovered.access_error(); !error.empty()) {
     return Unavailable(
         "cannot examine cluster " + found.file.name + ": " + error +
-        "\nIf it is still starting, wait and try again. Otherwise, to see why: drover repair " +
-        ShellWord(session.local()->path.empty() ? "." : session.local()->path) +
+        "\nIf it is still starting, wait and try again. Otherwise, to see why: " +
+        printed::Repair(session.local()->path.empty() ? "." : session.local()->path) +
         "\nIf it needs other connection "
         "settings, edit the output of drover cluster discover, and pass it as --cluster-file");
   }

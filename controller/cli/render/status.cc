@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/cli/render/attention.h"
 #include "controller/cli/render/campaign.h"
@@ -79,7 +80,7 @@ void AppendDrift(Lines& out, const v1::ListClustersResponse& list, const View& v
                               &v1::AttentionItem::kind) > 0;
   };
   if (drifted > 0 && std::ranges::none_of(list.clusters(), names_older_version))
-    out.emplace_back("to roll out the files: drover upgrade " + name + " --from-files");
+    out.emplace_back("to roll out the files: " + printed::UpgradeFromFiles(name));
 }
 
 Lines Controller(const StatusData& data, const View& view) {

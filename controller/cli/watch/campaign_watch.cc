@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "common/base/printed_commands.h"
 #include "controller/cli/attention_list.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/text.h"
@@ -95,11 +96,10 @@ void WarnOfFinishedClusters(Session& session, const v1::Campaign& campaign) {
 void SayWhatNow(Session& session, const v1::Campaign& campaign) {
   if (!HasEnded(campaign.state())) WarnOfFinishedClusters(session, campaign);
   if (campaign.state() == v1::CAMPAIGN_STATE_ASKING) {
-    session.Say("to continue: drover rollout approve " + campaign.id() +
+    session.Say("to continue: " + printed::Approve(campaign.id()) +
                 (campaign.counts().contains("asking") ? " [--cluster CLUSTER]" : ""));
   } else if (!HasEnded(campaign.state()) && !GoesOn(campaign.state())) {
-    session.Say("to continue: drover rollout resume " + campaign.id() +
-                " [--retry] [--skip CLUSTER]");
+    session.Say("to continue: " + printed::Resume(campaign.id()) + " [--retry] [--skip CLUSTER]");
   }
 }
 

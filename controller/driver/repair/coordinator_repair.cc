@@ -1,6 +1,7 @@
 // The diagnosis and the plan of a repair.
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
@@ -59,7 +60,7 @@ void AddKnownBackups(fleet::Leftovers& leftovers, const rollout::UpgradeHistory&
   if (last == nullptr) return;
   report->Advise({all_run ? "To restore the newest one, stop the nodes with Compose, and then run:"
                           : "To restore the newest one, after seeing what that loses:",
-                  "drover rollout rollback " + last->id.str()});
+                  printed::RollbackOf(last->id.str())});
 }
 
 // The ID of the upgrade that has installed the version of the failed nodes; empty if none.
@@ -118,7 +119,7 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
   }
   report->Advise(
       {"To try " + targets.front().version.ToString() + ", and start it after a confirmation:",
-       "drover repair " + spec.name});
+       printed::Repair(spec.name)});
 }
 
 bool HasLostData(const rollout::DiagnosedNode& node) {
@@ -156,7 +157,7 @@ void AdviseOnCertificates(const rollout::ClusterSpec& spec, const rollout::World
                         (endpoint.node_name.empty() ? endpoint.url : endpoint.node_name) +
                         " expired " + FormatTime(*endpoint.certificate_ends) +
                         ". After you have renewed its files:",
-                    "drover restart " + spec.name});
+                    printed::Restart(spec.name)});
     return;
   }
 }
@@ -238,7 +239,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     const bool is_decision = route.step == rollout::RouteStep::kDecision;
     if (!open.empty() || (is_decision && !request.restored)) {
       report.Advise({route.text, is_decision ? ""
-                                             : "drover repair " + request.cluster +
+                                             : printed::Repair(request.cluster) +
                                                    (route.needs_continue ? " --continue" : "")});
       report.next_steps_of = route.choices_of;
       return report;
@@ -286,7 +287,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   } else if (report.advice.empty() && !draft.last_upgrade.empty()) {
     report.Advise(
         {"Drover knows no fix. To roll back the last upgrade, after seeing what that loses:",
-         "drover rollout rollback " + draft.last_upgrade});
+         printed::RollbackOf(draft.last_upgrade)});
   }
   return report;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/snapshots/restore.h"
@@ -79,7 +80,7 @@ std::string WhyNotSearched(const DiagnosedNode& node, const rollout::World& worl
 
 void AdviseOnVolumes(const std::string& cluster, const rollout::World& world, bool is_new_cluster,
                      RepairReport* report) {
-  const std::string repair = "drover repair " + cluster;
+  const std::string repair = printed::Repair(cluster);
   const bool has_index = !is_new_cluster && HasUserIndex(report->nodes, world);
   const bool is_alone = report->nodes.size() == 1;
   std::vector<std::string> empty_nodes;

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/version_range.h"
 #include "common/base/words.h"
@@ -382,8 +383,8 @@ StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const RehearsalRequest& request,
   if (MountOf(*match.service->container, plan.data_paths.front()) == nullptr) {
     return FailedPrecondition("the data of " + match.Name() +
                               " is not on a volume, so Drover cannot copy it; "
-                              "an upgrade needs one too: drover repair " +
-                              spec.name + " --move-data");
+                              "an upgrade needs one too: " +
+                              printed::Repair(spec.name) + " --move-data");
   }
   plan.left_out_mounts = match.node->repo_paths;
   if (world.cluster.disk_threshold_enabled)

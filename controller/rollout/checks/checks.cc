@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/planning/health/node_health.h"
@@ -217,7 +218,7 @@ Problem StoppedNodes(const CheckInput& in) {
     if (health.needs_start || health.state == health::State::kStopped)
       stopped.push_back(match.Name() + " " + health.Text());
   }
-  return {Join(stopped), "to see why, and to start it: drover repair " + in.spec.name};
+  return {Join(stopped), "to see why, and to start it: " + printed::Repair(in.spec.name)};
 }
 
 std::optional<Version> LowestVersion(const ClusterObservation& cluster) {

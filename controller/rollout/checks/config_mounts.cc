@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -86,9 +87,8 @@ Problem IgnoredConfigMounts(const CheckInput& in, const Match& match) {
               ", and would use the settings and certificates that are published in the image",
           "in the Compose file, set the image to " + image + " and move these mounts to " +
               Join(new_paths, kMostMovedMounts) +
-              "; mount a copy of opensearch.yml that has the new certificate paths; then run: "
-              "drover upgrade " +
-              in.spec.name + " --to " + in.request.to_version + " --from-files"};
+              "; mount a copy of opensearch.yml that has the new certificate paths; then run: " +
+              printed::Upgrade(in.spec.name, in.request.to_version) + " --from-files"};
 }
 
 }  // namespace drover::rollout

@@ -1,5 +1,6 @@
 // Whether each member's container runs and is of the image that its file names. No remedy starts
 // anything beside a node that runs: a second one would open the same data.
+#include "common/base/printed_commands.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
@@ -65,7 +66,7 @@ Problem OtherImage(const CheckInput& in, const Match& match) {
   remedy += in.request.kind == Kind::kRestart
                 ? "Restarting with the current file would upgrade the node"
                 : "The upgrade itself writes the new image";
-  remedy += ". To roll out what the file names: drover upgrade " + in.spec.name + " --from-files";
+  remedy += ". To roll out what the file names: " + printed::UpgradeFromFiles(in.spec.name);
   return {where + ": the file says " + service.image + ", the container runs " + runs, remedy};
 }
 

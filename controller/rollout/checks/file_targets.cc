@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
@@ -30,7 +31,7 @@ Problem VersionProblem(const CheckInput& in, const Match& match) {
   if (target.empty() || version.empty() || version == target) return {};
   if (!in.request.from_files) {
     return {image + " is version " + version + ", and a restart stays at " + target,
-            "drover upgrade " + in.spec.name + " --to " + version + " --image " + image};
+            printed::Upgrade(in.spec.name, version, image)};
   }
   const std::string what = Place(*match.spec) + ": its files name " + version;
   const Match* other = OtherNaming(in, match, [&](const Match& one) {

@@ -1,4 +1,5 @@
 // Whether the image in the project's files can be replaced, and by which.
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
@@ -70,8 +71,7 @@ std::string BuildRemedy(const CheckInput& in, const Match& match) {
          std::string(has_version_tag ? ", and the tag in the Compose file," : "") + " to " +
          version + ". Then keep the running image for a rollback, and build the new one, on " +
          match.spec->host + ". Then upgrade:\n\n" + keep + compose + " build " +
-         ShellWord(service.name) + "\ndrover upgrade " + in.spec.name + " --to " + version +
-         " --from-files";
+         ShellWord(service.name) + "\n" + printed::Upgrade(in.spec.name, version) + " --from-files";
 }
 
 Problem TagProblem(const CheckInput& in, const Match& match) {

@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
 
@@ -21,8 +22,8 @@ std::string Value(const IndexView& index, const std::string& name) {
 
 // Of those that only a cluster of two versions cannot serve: a full stop has none.
 std::string AllAtOnce(const CheckInput& in) {
-  return "use a full-cluster restart, so that the versions never run together: drover upgrade " +
-         in.spec.name + " --to " + in.request.to_version + " --strategy full";
+  return "use a full-cluster restart, so that the versions never run together: " +
+         printed::Upgrade(in.spec.name, in.request.to_version) + " --strategy full";
 }
 
 // Why the target cannot go on with the index as it is (opensearch.md 1.4); empty where it can.
@@ -51,10 +52,11 @@ Problem ProblemOf(const CheckInput& in, const IndexView& index, const Upgrade& u
   // (security-analytics, CorrelationCodecVersion).
   if (upgrade.from < Version{2, 12, 0} && upgrade.to >= Version{2, 12, 0} &&
       upgrade.to < Version{2, 16, 0} && index.name == ".opensearch-sap-correlation-metadata") {
-    return {index.name +
-                " uses CorrelationCodec, which 2.12 to 2.15 cannot load: the index would turn red "
-                "(OpenSearch#14773)",
-            "upgrade directly to 2.16 or later: drover upgrade " + in.spec.name + " --to 2.19.4"};
+    return {
+        index.name +
+            " uses CorrelationCodec, which 2.12 to 2.15 cannot load: the index would turn red "
+            "(OpenSearch#14773)",
+        "upgrade directly to 2.16 or later: " + printed::Upgrade(in.spec.name) + " --to 2.19.4"};
   }
   return {};
 }

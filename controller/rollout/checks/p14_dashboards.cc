@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/versions/dashboards.h"
 
@@ -72,8 +73,8 @@ Finding RunP14(const CheckInput& in) {
   for (const DashboardsFault& fault : FindDashboardsFaults(in.spec, in.world)) {
     if (fault.is_starting) continue;
     faults.push_back({fault.summary + (fault.cause.empty() ? "" : ": " + fault.cause),
-                      "fix that first, unless the upgrade is the fix. To see how: drover repair " +
-                          in.spec.name + " --dry-run"});
+                      "fix that first, unless the upgrade is the fix. To see how: " +
+                          printed::Repair(in.spec.name) + " --dry-run"});
   }
   if (!faults.empty()) return WarnOf(faults);
   return Pass("no Dashboards service is incompatible with " + to->ToString() +

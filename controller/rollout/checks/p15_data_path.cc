@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 
@@ -27,7 +28,7 @@ std::string MisplacedMount(const ContainerView& container, const std::string& pa
 std::string HowToMove(const CheckInput& in, const Match& match) {
   const bool can_move = match.host->capabilities.contains(capability::kMoveData);
   return (can_move ? "" : "upgrade drover-agent on " + match.spec->host + ", and then ") +
-         "move it to a named volume: drover repair " + in.spec.name + " --move-data";
+         "move it to a named volume: " + printed::Repair(in.spec.name) + " --move-data";
 }
 
 void LookAtDataPaths(const CheckInput& in, const Match& match, DataMounts* seen) {

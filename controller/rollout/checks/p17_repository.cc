@@ -1,6 +1,6 @@
 #include <string>
 
-#include "controller/model/update_command.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/planning/shard_copies.h"

@@ -4,8 +4,9 @@
 #include <vector>
 
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "controller/model/agent_endpoint.h"
-#include "controller/model/update_command.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/health/node_health.h"
 
@@ -66,7 +67,7 @@ std::string EndpointRemedy(const CheckInput& in, AccessFault fault, const std::s
 }
 
 std::string LargerHeapRemedy(const ClusterSpec& spec) {
-  return FullHeapRemedy() + ", then run drover restart " + spec.name;
+  return FullHeapRemedy() + ", then run " + printed::Restart(spec.name);
 }
 
 std::string RemedyOfSilence(const CheckInput& in) {
@@ -76,18 +77,18 @@ std::string RemedyOfSilence(const CheckInput& in) {
         return LargerHeapRemedy(in.spec);
       // A restart would be refused again, because no node is known to be the cause.
       return "find the node that logs CircuitBreakingException; " + FullHeapRemedy() +
-             ", stop that node with Compose, then run drover repair " + in.spec.name;
+             ", stop that node with Compose, then run " + printed::Repair(in.spec.name);
     case AccessFault::kNoManager:
       return "start the missing cluster manager nodes with their data, and delete no volume. If "
-             "you have corrected the settings, apply them with drover repair " +
-             in.spec.name;
+             "you have corrected the settings, apply them with " +
+             printed::Repair(in.spec.name);
     case AccessFault::kLocalFile:
       return "make that file readable for the controller" +
              (IsOnLocalHost(in.spec) ? ""
-                                     : ", or replace it: " + UpdateClusterCommand(in.spec.name));
+                                     : ", or replace it: " + printed::UpdateCluster(in.spec.name));
     case AccessFault::kLogin:
       if (!IsOnLocalHost(in.spec))
-        return "to enter the password: " + UpdateClusterCommand(in.spec.name);
+        return "to enter the password: " + printed::UpdateCluster(in.spec.name);
       [[fallthrough]];
     default:
       return EndpointRemedy(

@@ -2,8 +2,8 @@
 #include <vector>
 
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
-#include "controller/model/update_command.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/health/dependencies.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -16,7 +16,7 @@ Problem NotSeen(const CheckInput& in, const Match& match) {
   const std::string& host = match.spec->host;
   if ((match.host == nullptr || !match.host->known) && match.node == nullptr)
     return {match.problem, JoinAgent(host) + "; if it is gone for good, remove its nodes: " +
-                               UpdateClusterCommand(in.spec.name)};
+                               printed::UpdateCluster(in.spec.name)};
   if (match.host == nullptr || !match.host->connected) return {match.problem, JoinAgent(host)};
   if (match.project == nullptr) {
     return {match.problem, "correct members in the cluster file; drover host show " + host +

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/zones.h"
@@ -43,8 +44,9 @@ bool AreKeptApart(const ClusterObservation& cluster, const Members& members) {
 std::string SpreadRemedy(const CheckInput& in, size_t hosts) {
   if (hosts < 2) return "run nodes on more than one host";
   return "to spread shard copies across hosts, set node.attr.host=HOST in each service's "
-         "environment, run drover restart " +
-         in.spec.name + ", then " + PutClusterSettings("persistent", {{kAwareness, "host"}});
+         "environment, run " +
+         printed::Restart(in.spec.name) + ", then " +
+         PutClusterSettings("persistent", {{kAwareness, "host"}});
 }
 
 void AddPolicies(const CheckInput& in, std::vector<Problem>* notes) {

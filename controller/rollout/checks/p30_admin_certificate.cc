@@ -2,7 +2,8 @@
 #include <string>
 #include <vector>
 
-#include "controller/model/update_command.h"
+#include "common/base/printed_commands.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/restore.h"
@@ -11,7 +12,7 @@ namespace drover::rollout {
 namespace {
 
 std::string HowToStoreCertificate(const ClusterSpec& spec) {
-  if (!IsOnLocalHost(spec)) return "to store it now: " + UpdateClusterCommand(spec.name);
+  if (!IsOnLocalHost(spec)) return "to store it now: " + printed::UpdateCluster(spec.name);
   return "set it in the cluster file: tls: {client_certificate, client_key}, with absolute paths";
 }
 

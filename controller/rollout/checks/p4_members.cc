@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/model/update_command.h"
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -21,7 +21,7 @@ Finding JudgeMixedVersions(const CheckInput& in, std::vector<std::string> versio
                 "keep a backup from before the first node was upgraded: " + versions.front() +
                     " may be unable to read a snapshot that is taken now");
   }
-  const std::string finish = "drover upgrade " + in.spec.name + " --to " + newest;
+  const std::string finish = printed::Upgrade(in.spec.name, newest);
   if (!in.spec.snapshot.repository.empty())
     return Block(evidence, "finish with a rolling upgrade first: " + finish);
   return Block(evidence,
@@ -63,9 +63,9 @@ Finding RunP4(const CheckInput& in) {
     return Block(
         Join(problems),
         !revoked.empty() ? "to remove the nodes of " + revoked +
-                               " from the cluster: " + UpdateClusterCommand(in.spec.name)
+                               " from the cluster: " + printed::UpdateCluster(in.spec.name)
         : any_away ? "start the agent on each host that is not connected; see drover host ls. If " +
-                         away + " is gone for good, " + HowToRetire(in.spec.name, away)
+                         away + " is gone for good, " + printed::HowToRetire(in.spec.name, away)
                    : "correct members (node: NAME maps a service to its node) and apply the "
                      "cluster file again; for a host without an agent: drover host add USER@HOST");
   }

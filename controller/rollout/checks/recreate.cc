@@ -1,6 +1,7 @@
 #include "controller/rollout/checks/recreate.h"
 #include <algorithm>
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/config_mounts.h"
 #include "controller/rollout/checks/mounts.h"
@@ -90,8 +91,8 @@ class DifferenceJudge {
     Add(&found_.harms,
         "a restart would be an upgrade, because " + difference.name +
             " now refers to a different image on its host" + BothSides(difference),
-        keep + " on " + match_.spec->host + "; or roll out the new one: drover upgrade " +
-            in_.spec.name + " --from-files");
+        keep + " on " + match_.spec->host +
+            "; or roll out the new one: " + printed::UpgradeFromFiles(in_.spec.name));
   }
 
   [[nodiscard]] bool ChangesMajor() const {

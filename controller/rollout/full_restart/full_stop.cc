@@ -5,6 +5,7 @@
 // managers start and, once they have found each other, the others.
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/gate/repeated_checks.h"
@@ -79,9 +80,8 @@ RuleVerdict LosesNoMoreThanPlanned(const StopGate& gate) {
     return verdict::Wait{{"the writes since the backup cannot be counted now"}};
   const std::string why = WhyNotLossless(e.plan(), e.r().members, gate.world);
   if (why.empty()) return verdict::Pass{};
-  return verdict::Pause{why +
-                        ". Create a new plan, which shows the loss: drover rollout rollback " +
-                        e.plan().undo->rollout};
+  return verdict::Pause{why + ". Create a new plan, which shows the loss: " +
+                        printed::RollbackOf(e.plan().undo->rollout)};
 }
 
 void RecordLoss(Engine& e, const StopGate& gate) {
@@ -261,15 +261,15 @@ std::string StandsBetween(const Rollout& rollout) {
           ? "the nodes run on empty volumes, and the snapshot has not been restored yet. "
           : "the cluster is down between two versions, whose nodes would not form one cluster. ";
   if (rollout.phase != Phase::kPaused && rollout.phase != Phase::kRestoring) {
-    return text + "To pause it, if it has a safe step before its end: drover rollout pause " + id;
+    return text + "To pause it, if it has a safe step before its end: " + printed::Pause(id);
   }
-  text += "To continue: drover rollout resume " + id;
-  if (!rollout.plan->undo) text += "; or roll back: drover rollout rollback " + id;
-  if (IsRevertible(rollout)) text += "; or return to the state before: drover rollout revert " + id;
+  text += "To continue: " + printed::Resume(id);
+  if (!rollout.plan->undo) text += "; or roll back: " + printed::RollbackOf(id);
+  if (IsRevertible(rollout)) text += "; or return to the state before: " + printed::Revert(id);
   if (LacksSnapshotData(rollout)) return text;
   if (rollout.plan->undo && !rollout.plan->snapshot.empty()) {
-    text += "; or roll back to the snapshot: drover rollout rollback " +
-            rollout.plan->undo->rollout + " --tier 3";
+    text += "; or roll back to the snapshot: " + printed::RollbackOf(rollout.plan->undo->rollout) +
+            " --tier 3";
   }
   return text + ". If you have started the nodes yourself, abort once they are all in the cluster";
 }

@@ -1,5 +1,6 @@
 #include "controller/rollout/gate/membership.h"
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/engine.h"
 
 namespace drover::rollout {
@@ -29,9 +30,9 @@ bool NeedsEveryNode(const Plan& plan, const std::vector<MemberState>& states) {
 }
 
 std::string HowToPlanAgain(const Plan& plan) {
-  if (plan.Reverts()) return "drover rollout revert " + plan.undo->reverts;
-  if (plan.undo) return "drover rollout rollback " + plan.undo->rollout;
-  return "drover rollout abort " + plan.id.str() + ", and start again";
+  if (plan.Reverts()) return printed::Revert(plan.undo->reverts);
+  if (plan.undo) return printed::RollbackOf(plan.undo->rollout);
+  return printed::Abort(plan.id.str()) + ", and start again";
 }
 
 void AddFileConflicts(const Plan& plan, const std::vector<MemberState>& states, const World& world,
@@ -55,7 +56,7 @@ void AddFileConflicts(const Plan& plan, const std::vector<MemberState>& states, 
     } else if (!plan.StopsAll() && FindPlannedNode(member, state, world) != nullptr) {
       problems->push_back(
           {member.name + " is in the cluster, but no longer in the cluster file",
-           "stop that node or list it again, then drover rollout resume " + plan.id.str()});
+           "stop that node or list it again, then " + printed::Resume(plan.id.str())});
     }
   }
 }

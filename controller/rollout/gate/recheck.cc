@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
@@ -95,7 +96,7 @@ void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
   if (unregistered || (world.way_back && !IsWhole(*world.way_back))) {
     found->blocks.push_back(
         {what + " is no longer in repository " + e.plan().SnapshotRepository(),
-         "bring it back, or start again after drover rollout abort " + e.r().id.str()});
+         "bring it back, or start again after " + printed::Abort(e.r().id.str())});
   } else if (world.way_back) {
     found->passes.push_back(what + " exists");
   } else if (!world.way_back_error.empty()) {

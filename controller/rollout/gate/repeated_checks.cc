@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/planning/windows.h"
@@ -61,8 +62,7 @@ std::string DescribeBlock(const Engine& e, const Check& check,
   const Finding block = BlockOf(problems);
   std::string text = std::string(check.id) + ": " + block.evidence + "; " + block.remedy;
   if (*check.not_waivable != '\0' || e.plan().undo) return text;
-  return text + " (a waiver needs a new rollout, after drover rollout abort " + e.r().id.str() +
-         ")";
+  return text + " (a waiver needs a new rollout, after " + printed::Abort(e.r().id.str()) + ")";
 }
 
 std::vector<std::string> FindBlocks(const StopGate& gate, bool only_of_copies) {

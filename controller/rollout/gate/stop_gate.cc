@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/model/version.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
@@ -164,8 +165,8 @@ RuleVerdict NoNodeIsDowngraded(const StopGate& gate) {
     return verdict::Pause{e.planned(i).name + " was started on " + current->ToString() + ", and " +
                           target->ToString() +
                           " cannot open its data, so it was not changed. To continue with that "
-                          "version: drover upgrade " +
-                          e.plan().spec.name + " --to " + current->ToString()};
+                          "version: " +
+                          printed::Upgrade(e.plan().spec.name, current->ToString())};
   }
   return verdict::Pass{};
 }
@@ -184,8 +185,8 @@ RuleVerdict FilesCanBeEdited(const StopGate& gate) {
     return verdict::Pause{"the Compose file of " + planned.name + " now names " + image +
                           ", which is not in the plan, so the node was not stopped. To continue, "
                           "set it to " +
-                          planned.to_image + " and resume. To keep it: drover rollout abort " +
-                          e.r().id.str()};
+                          planned.to_image +
+                          " and resume. To keep it: " + printed::Abort(e.r().id.str())};
   }
   return verdict::Pass{};
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include "common/base/words.h"
-#include "controller/model/update_command.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/node/failing.h"

@@ -1,8 +1,8 @@
 // ROLLING: a member whose container was made comes back into the cluster (opensearch.md M1 steps 13
 // and 14).
 #include <algorithm>
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
-#include "controller/model/log_command.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/health/started_node.h"
 #include "controller/rollout/identity.h"
@@ -121,7 +121,7 @@ void AwaitJoin(Engine& e, int i) {
     reason += "; the cluster cannot be asked for its nodes: " + error;
   } else if (e.now() - e.ProgressSince(i) > kUsualBoot) {
     reason += "; to see why it has not joined: " +
-              LogCommand(planned.host, planned.project, planned.service);
+              printed::Log(planned.host, planned.project, planned.service);
   }
   e.WaitFor(i, reason, until, {WaitKind::kNodeJoins, e.plan().TargetOf(planned)});
 }

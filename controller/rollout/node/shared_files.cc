@@ -40,11 +40,9 @@ std::string Ahead(const Engine& e, const PlannedMember& member,
                   const std::vector<std::string>& services) {
   const ImageReference to = ParseImage(member.to_image);
   const bool only_tag = to.repository == ParseImage(member.from_image).repository;
-  const bool pauses = e.r().after_restore == Phase::kPaused;
   return Beginning(member) + "names " + (only_tag ? to.tag : member.to_image) + ", as " +
          SharersOf(e, member, services) + (services.size() > 1 ? " run it; " : " runs it; ") +
-         (pauses ? "a resume" : "drover cluster adopt " + e.plan().spec.name) +
-         " continues the rollout, `docker compose up` there would " +
+         "`docker compose up` there would " +
          (e.plan().undo ? "start " + member.name + " with it" : "upgrade " + member.name);
 }
 

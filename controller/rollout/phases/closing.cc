@@ -1,4 +1,5 @@
 #include "controller/rollout/phases/closing.h"
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/engine.h"
@@ -116,9 +117,9 @@ std::vector<StackProblem> ProblemsLeft(const Rollout& rollout) {
   if (!IsRevertible(rollout) || HasRestoredEveryVolume(rollout)) return rollout.stack.problems;
   return {
       {"the rollback has replaced data and is not finished, so indexes may be missing. To "
-       "finish it: drover rollout rollback " +
-       rollout.plan->undo->rollout + "; to get the retained data back: drover rollout revert " +
-       rollout.id.str()}};
+       "finish it: " +
+       printed::RollbackOf(rollout.plan->undo->rollout) +
+       "; to get the retained data back: " + printed::Revert(rollout.id.str())}};
 }
 
 }  // namespace drover::rollout

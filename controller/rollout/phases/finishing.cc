@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/model/node_files.h"
@@ -63,8 +64,8 @@ void AddMissing(Engine& e, const World& world) {
     e.r().outcome.push_back("index " + name +
                             " of the snapshot is not in the new cluster: drover " +
                             "snapshot restore " + e.plan().spec.name + " " + e.plan().snapshot +
-                            " " + name + "; if that fails too, drover rollout revert " +
-                            e.r().id.str() + " returns to the data from before");
+                            " " + name + "; if that fails too, " + printed::Revert(e.r().id.str()) +
+                            " returns to the data from before");
   }
 }
 
@@ -216,8 +217,8 @@ void AddRestoredState(Engine& e, const ClusterObservation& cluster) {
       std::ranges::any_of(cluster.indices, has_credentials)) {
     e.r().outcome.push_back(
         "ML Commons cannot decrypt the credentials of its connectors until the nodes have "
-        "restarted, and loses any that you save before. To restart them: drover restart " +
-        plan.spec.name);
+        "restarted, and loses any that you save before. To restart them: " +
+        printed::Restart(plan.spec.name));
   }
 }
 
@@ -251,8 +252,8 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
 
 std::string HowToInstall(const Engine& e, int i) {
   const std::string& cluster = e.plan().spec.name;
-  if (e.plan().request.from_files) return "drover upgrade " + cluster + " --from-files";
-  return "drover restart " + cluster + " " + ShellOption("--members", e.planned(i).name) + " " +
+  if (e.plan().request.from_files) return printed::UpgradeFromFiles(cluster);
+  return printed::Restart(cluster) + " " + ShellOption("--members", e.planned(i).name) + " " +
          ShellOption("--image", e.planned(i).to_image);
 }
 

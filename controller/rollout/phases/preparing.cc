@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/gate/opening.h"
@@ -193,7 +194,7 @@ void BeginRolling(Engine& e) {
   if (!asks) return e.Enter(Phase::kRolling);
   Pause(e,
         "rules.pause_after: start: nothing has stopped yet" + WhatIsThere(e) +
-            "; to continue, run drover rollout approve " + e.r().id.str(),
+            "; to continue, run " + printed::Approve(e.r().id.str()),
         PauseCause::kRule);
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/health/started_node.h"
@@ -193,11 +194,11 @@ std::string SoleManagerDown(const Engine& e) {
         StartsAgain(e, m))
       continue;
     const std::string id = e.r().id.str();
-    return "; its only cluster manager " + e.planned(i).name +
-           " is down: fix the cause, then drover rollout resume " + id +
+    return "; its only cluster manager " + e.planned(i).name + " is down: fix the cause, then " +
+           printed::Resume(id) +
            (m.failure && m.failure->other_data
                 ? ""
-                : "; or drover rollout abort " + id + " starts it as it is");
+                : "; or " + printed::Abort(id) + " starts it as it is");
   }
   return "";
 }

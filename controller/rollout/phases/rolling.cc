@@ -2,6 +2,7 @@
 // (opensearch.md M1 steps 5–9, 15–18).
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
@@ -117,8 +118,8 @@ void FinishBatch(Engine& e, const std::vector<int>& batch) {
   if (!EnsureGroup(e)) return;
   if (!pause) return RequireRecheckIfLate(e);
   Pause(e,
-        "rules.pause_after: " + NamesOf(e, batch) +
-            " done; check it, then run drover rollout approve " + e.r().id.str(),
+        "rules.pause_after: " + NamesOf(e, batch) + " done; check it, then run " +
+            printed::Approve(e.r().id.str()),
         PauseCause::kRule);
 }
 

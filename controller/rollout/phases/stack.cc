@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
-#include "controller/model/log_command.h"
 #include "controller/rollout/checks/write_blocks.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/planning/health/dependencies.h"
@@ -88,7 +88,7 @@ StackProblem ProblemOf(const StoppedService& service, const std::string& what) {
         (container->state == "restarting"
              ? "; Docker keeps restarting it"
              : "; once it is fixed, run there: docker start " + ShellWord(container->name));
-    problem.command = LogCommand(service.host, service.project, service.name, /*lines=*/20);
+    problem.command = printed::Log(service.host, service.project, service.name, /*lines=*/20);
   }
   return problem;
 }

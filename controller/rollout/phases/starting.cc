@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/full_stop.h"
@@ -320,9 +321,8 @@ bool AdvanceStart(Engine& e, int i) {
       return true;
     }
     GiveUpOn(e, i,
-             "was left as it is: its data may be partly moved to .drover-kept; drover rollout "
-             "rollback " +
-                 e.plan().undo->rollout + " continues from there");
+             "was left as it is: its data may be partly moved to .drover-kept; " +
+                 printed::RollbackOf(e.plan().undo->rollout) + " continues from there");
     return false;
   }
   if (MayBeHalfRestored(e.member(i)) && e.plan().ChangesVersion()) {
@@ -359,7 +359,7 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
     if (IsSureOfNewImage(m)) ++m.attempts;
     m.restoring.examined = false;  // its host is asked before the next try
     const std::string way_out = end.error == OperationErrorCode::kInvalidProject
-                                    ? ". To give up: drover rollout close " + e.r().id.str()
+                                    ? ". To give up: " + printed::Close(e.r().id.str())
                                     : "";
     e.WaitFor(i, e.planned(i).name + " could not be started: " + end.message + way_out,
               std::nullopt, {WaitKind::kContainerStarts, order.host});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/printed_commands.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/removed_settings.h"
@@ -41,8 +42,8 @@ constexpr char kByHand[] =
 
 Status CheckRestart(const PlanRequest& request) {
   if (!request.to_version.empty() && request.image.empty() && !request.MovesCompanions()) {
-    return InvalidArgument("a restart does not change the version; to change it: drover upgrade " +
-                           request.cluster + " --to VERSION");
+    return InvalidArgument("a restart does not change the version; to change it: " +
+                           printed::Upgrade(request.cluster) + " --to VERSION");
   }
   // A restart needs no way back, and a snapshot that hangs may be what it is to mend.
   std::vector<Waiver> waivers = request.waivers;
@@ -221,7 +222,7 @@ Status AddHops(const World& world, Plan* plan) {
     if (need.kind != HopNeedKind::kNoReturn) continue;
     need.text += request.accept_no_return
                      ? ". Accepted: the rollout does not pause before it"
-                     : ". The rollout pauses before it; continue with drover rollout approve ID";
+                     : ". The rollout pauses before it; continue with " + printed::Approve("ID");
   }
   return OkStatus();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/base/printed_commands.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/grouping.h"
 #include "controller/rollout/planning/planned_members.h"
@@ -108,7 +109,7 @@ Status CheckServiceRequest(const PlanRequest& request, const ClusterSpec& spec) 
     return InvalidArgument(spec.name + " is a service, not an OpenSearch cluster: " + what);
   };
   if (request.adopt) {
-    return refuse("there is nothing to adopt. Start a new upgrade: drover upgrade " + spec.name +
+    return refuse("there is nothing to adopt. Start a new upgrade: " + printed::Upgrade(spec.name) +
                   " --to VERSION");
   }
   if (request.strategy == Strategy::kFull) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/from_files.h"
@@ -110,7 +111,7 @@ std::optional<Version> VersionAfterMove(const std::vector<DiagnosedNode>& nodes)
 Finding DataFits(const Plan& plan, const World& world) {
   for (const PlannedMember& member : plan.members) {
     if (const std::string why = WhyRepairDoesNotFit(plan, member, world); !why.empty())
-      return Block(why, "diagnose it again: drover repair " + plan.spec.name);
+      return Block(why, "diagnose it again: " + printed::Repair(plan.spec.name));
   }
   if (!plan.ChangesVersion()) return Pass("the data keeps its version");
   return Warn("this upgrades the data from " + plan.from_version +

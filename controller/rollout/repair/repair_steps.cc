@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/health/watching.h"
@@ -59,13 +60,13 @@ void ReportRepair(Engine& e, const World& world) {
   if (!std::ranges::all_of(cluster.nodes, is_target)) {
     const auto newest = std::ranges::max_element(
         cluster.nodes, {}, [](const NodeView& node) { return ParseVersion(node.version); });
-    problems.push_back(
-        {"the nodes run different versions; to finish their upgrade: drover upgrade " +
-         e.plan().spec.name + " --strategy rolling --to " + newest->version});
+    problems.push_back({"the nodes run different versions; to finish their upgrade: " +
+                        printed::Upgrade(e.plan().spec.name) + " --strategy rolling --to " +
+                        newest->version});
   }
   if (const GateVerdict shards = HasRecovered(cluster); !shards.holds) {
-    problems.push_back({Join(shards.reasons, 3) +
-                        "; for the reason and your choices: drover repair " + e.plan().spec.name});
+    problems.push_back({Join(shards.reasons, 3) + "; for the reason and your choices: " +
+                        printed::Repair(e.plan().spec.name)});
   }
   std::vector<std::string> missing = e.plan().stored_indexes;
   std::map<std::string, uint64_t> counts;
@@ -114,8 +115,8 @@ RuleVerdict RepairStillFits(const StopGate& gate) {
         ContainerAsPlanned(e, i, gate.world) == nullptr)
       why = planned.name + " runs again without the repair";
     if (!why.empty())
-      return verdict::End{Phase::kFailed,
-                          why + "; to see what is left to do: drover repair " + e.plan().spec.name};
+      return verdict::End{Phase::kFailed, why + "; to see what is left to do: " +
+                                              printed::Repair(e.plan().spec.name)};
   }
   return verdict::Pass{};
 }

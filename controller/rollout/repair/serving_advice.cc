@@ -1,6 +1,7 @@
 #include "controller/rollout/repair/serving_advice.h"
 
 #include <algorithm>
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "common/health/node_log.h"
 #include "controller/rollout/planning/health/node_health.h"
@@ -93,7 +94,7 @@ std::optional<Advice> AdviceForRunningNode(const DiagnosedNode& node, const Clus
     std::string where = node.LocationOf("OPENSEARCH_JAVA_OPTS");
     if (where.empty()) where = node.LocationOf("jvm.options");
     return Advice{node.name + " needs a restart, because " + FullHeapRemedy(where) + ", then run:",
-                  "drover restart " + spec.name};
+                  printed::Restart(spec.name)};
   }
   if (world.cluster_fault == AccessFault::kNoManager)
     return AdviceForLostQuorum(node, node.facts().log);

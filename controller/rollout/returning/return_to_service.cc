@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/gate/booting_node.h"
 #include "controller/rollout/hooks/hooks.h"
@@ -292,7 +293,7 @@ std::string DescribeReturn(Engine& e) {
   std::string text =
       ". Drover did not return to " + ReturnTarget(e.plan()) + " by itself: " + obstacle;
   if (!e.plan().StopsAll() || !MayHaveNewerOldData(e)) return text;
-  return text + ". If `drover repair " + e.plan().spec.name + " --plan` shows that " +
+  return text + ". If `" + printed::Repair(e.plan().spec.name) + " --plan` shows that " +
          e.plan().from_version +
          " wrote the data of every node last, start that version yourself and abort; a rollback "
          "would lose what it has written since the backup";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/phases/comparing.h"
@@ -23,7 +24,7 @@ StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string
   });
   if (last == history.rollouts().end() || last->plan->Reverts() || wanted > 1) return wanted;
   const std::string attempt = last->id.str();
-  const std::string again = "drover rollback " + last->plan->spec.name;
+  const std::string again = printed::Rollback(last->plan->spec.name);
   if (!LacksSnapshotData(*last)) {
     if (last->plan->undo->tier != 3 || last->phase != Phase::kPaused) return wanted;
     // Clients may have written to the restored indexes, so starting over is the owner's choice.

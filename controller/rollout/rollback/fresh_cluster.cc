@@ -5,6 +5,7 @@
 // while nobody could say what that is.
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -150,13 +151,13 @@ bool OnFreshClusterObserved(Engine& e, const World& world) {
   const auto& [why, index, primary] = world.cluster.explanation;
   const bool explained = primary && index == lost->index;
   e.r().resume_phase = Phase::kRolling;
-  Pause(e, "the cluster gave up restoring " +
-               (explained ? why
-                          : "shard " + std::to_string(lost->shard) + " of " + lost->index +
-                                ": the snapshot may be damaged, or no node may hold the shard") +
-               ". To return to the data from before the rollback: drover rollout revert " +
-               e.r().id.str() + ". To continue without index " + lost->index +
-               ", delete it and resume");
+  Pause(e,
+        "the cluster gave up restoring " +
+            (explained ? why
+                       : "shard " + std::to_string(lost->shard) + " of " + lost->index +
+                             ": the snapshot may be damaged, or no node may hold the shard") +
+            ". To return to the data from before the rollback: " + printed::Revert(e.r().id.str()) +
+            ". To continue without index " + lost->index + ", delete it and resume");
   return true;
 }
 

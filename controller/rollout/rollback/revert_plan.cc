@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
@@ -115,9 +116,8 @@ StatusOr<const Rollout*> FindRollbackToRevert(const RolloutId& named,
     replaced.merge(NodesWithReplacedData(*it));
   }
   if (first != nullptr && replaced == NodesWithReplacedData(*first)) return first;
-  return FailedPrecondition(
-      "several rollbacks each retained a part of the data; finish with drover rollout rollback " +
-      found->plan->undo->rollout);
+  return FailedPrecondition("several rollbacks each retained a part of the data; finish with " +
+                            printed::RollbackOf(found->plan->undo->rollout));
 }
 
 Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgrade,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
@@ -57,9 +58,8 @@ std::vector<Problem> UnreachableData(const Plan& plan, const World& world) {
           {member.name + " has no container, so Drover cannot tell where its data is",
            "create one without starting it: run " + ComposeCommand(world.Host(member.host)) +
                " up --no-start " + ShellWord(member.service) + " in " + project->working_dir +
-               " on " + member.host +
-               ". If its volume was anonymous, mount that again instead: drover repair " +
-               plan.spec.name});
+               " on " + member.host + ". If its volume was anonymous, mount that again instead: " +
+               printed::Repair(plan.spec.name)});
     }
     if (!service->container || !service->comparison) continue;
     const MountView* mount = MountOf(*service->container, member.data_path);
@@ -176,26 +176,26 @@ Finding WayHolds(const Plan& plan, const World& world) {
   if (undo.tier == 1) {
     if (!answers) {
       return Block("the cluster does not answer: " + world.cluster_error,
-                   "see what a rollback from a backup loses: drover rollout rollback " +
-                       undo.rollout + " --plan");
+                   "see what a rollback from a backup loses: " + printed::RollbackOf(undo.rollout) +
+                       " --plan");
     }
     std::set<std::string> ids;
     for (const PlannedMember& member : plan.members) ids.insert(member.node_id);
     const std::string obstacle = RebuildObstacle(world.cluster, ids, plan.request.to_version);
     if (obstacle.empty()) return Pass("every shard is started, its primary too, on an old node");
-    return Block(obstacle, "finish the upgrade, or create a new plan: drover rollout rollback " +
-                               undo.rollout);
+    return Block(obstacle,
+                 "finish the upgrade, or create a new plan: " + printed::RollbackOf(undo.rollout));
   }
   if (const std::string missing = MissingCopies(plan, world); !missing.empty()) {
     return Block("the volume backup " + CopiesOf(plan) + " is gone: of " + missing,
                  plan.snapshot.empty()
                      ? "put it back if you have a copy; the upgrade made no other backup"
-                     : "see what a rollback from the snapshot loses: drover rollout rollback " +
-                           undo.rollout + " --tier 3 --plan");
+                     : "see what a rollback from the snapshot loses: " +
+                           printed::RollbackOf(undo.rollout) + " --tier 3 --plan");
   }
   if (const std::string why = WhyNotLossless(plan, {}, world); !why.empty()) {
-    return Block(
-        why, "create a new plan, which shows the loss: drover rollout rollback " + undo.rollout);
+    return Block(why,
+                 "create a new plan, which shows the loss: " + printed::RollbackOf(undo.rollout));
   }
   if (undo.lossy) return Warn(undo.loss, "continue only if you accept this loss");
   return Pass(undo.loss);

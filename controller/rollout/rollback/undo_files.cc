@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "common/base/retained_image.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
@@ -68,7 +69,7 @@ CheckResult CheckRevertedFiles(const Plan& plan, const World& world) {
 std::string HowToReturnToImage(const Plan& plan) {
   const PlannedMember& first =
       plan.members.empty() ? plan.companions.front() : plan.members.front();
-  const std::string from_files = "drover upgrade " + plan.spec.name + " --from-files";
+  const std::string from_files = printed::UpgradeFromFiles(plan.spec.name);
   if (first.retains_image) {
     const std::string name = RetainedName(RolloutId(plan.id.str()));
     return "on each host, move the tag back (docker tag " +
@@ -79,10 +80,10 @@ std::string HowToReturnToImage(const Plan& plan) {
     return "make the files name " + first.from_image + " again, then run " + from_files;
   }
   if (first.from_image == first.to_image) {
-    return "the tag has moved, so name the previous image by its digest: drover restart " +
-           plan.spec.name + " --image " + first.from_image + "@sha256:…";
+    return "the tag has moved, so name the previous image by its digest: " +
+           printed::Restart(plan.spec.name, first.from_image) + "@sha256:…";
   }
-  return "drover restart " + plan.spec.name + " --image " + first.from_image;
+  return printed::Restart(plan.spec.name, first.from_image);
 }
 
 }  // namespace drover::rollout

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
@@ -312,7 +313,7 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World&
     return FailedPrecondition("the new image has opened no volume, there is nothing to undo. " +
                               (HasEnded(undone.phase)
                                    ? "The data is still that of " + undone.plan->from_version
-                                   : "drover rollout abort " + id + " starts the old image again"));
+                                   : printed::Abort(id) + " starts the old image again"));
   }
   PlanRequest request;
   request.cluster = undone.plan->spec.name;

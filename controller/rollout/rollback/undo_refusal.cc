@@ -1,5 +1,6 @@
 #include "controller/rollout/rollback/undo_refusal.h"
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_files.h"
@@ -28,26 +29,23 @@ Status CheckUndoable(const Rollout& undone) {
   if (undone.plan->OfService()) {
     const std::string& name = undone.plan->spec.name;
     return FailedPrecondition(
-        name +
-        " is a service: to roll it back, upgrade it to its previous version: drover upgrade " +
-        name + " --to " + undone.plan->from_version);
+        name + " is a service: to roll it back, upgrade it to its previous version: " +
+        printed::Upgrade(name, undone.plan->from_version));
   }
   if (undone.plan->Reverts()) {
-    return FailedPrecondition("rollout " + id +
-                              " is a revert; to roll back again: drover rollout rollback " +
-                              undone.plan->undo->rollout);
+    return FailedPrecondition("rollout " + id + " is a revert; to roll back again: " +
+                              printed::RollbackOf(undone.plan->undo->rollout));
   }
   if (undone.plan->undo && undone.phase == Phase::kRolledBack) {
-    return FailedPrecondition("rollout " + id + " is a rollback and has undone rollout " +
-                              undone.plan->undo->rollout + "; to upgrade again: drover upgrade " +
-                              undone.plan->spec.name + " --to VERSION");
+    return FailedPrecondition(
+        "rollout " + id + " is a rollback and has undone rollout " + undone.plan->undo->rollout +
+        "; to upgrade again: " + printed::Upgrade(undone.plan->spec.name) + " --to VERSION");
   }
   if (undone.plan->undo) {
     return FailedPrecondition(
         "rollout " + id + " is itself a rollback; to use another method: " +
-        "drover rollout rollback " + undone.plan->undo->rollout + " --tier N" +
-        (IsRevertible(undone) ? "; to return to the state before it: drover rollout revert " + id
-                              : ""));
+        printed::RollbackOf(undone.plan->undo->rollout) + " --tier N" +
+        (IsRevertible(undone) ? "; to return to the state before it: " + printed::Revert(id) : ""));
   }
   if (!undone.plan->ChangesImages()) {
     return FailedPrecondition(
@@ -59,8 +57,8 @@ Status CheckUndoable(const Rollout& undone) {
   }
   if (!HasEnded(undone.phase) && !CanAsk(undone, Request::kHandOver).ok()) {
     return FailedPrecondition("rollout " + id + " is " + Name(undone.phase) +
-                              ". To pause it and roll back: drover rollback " +
-                              undone.plan->spec.name + " --continue");
+                              ". To pause it and roll back: " +
+                              printed::Rollback(undone.plan->spec.name) + " --continue");
   }
   return OkStatus();
 }

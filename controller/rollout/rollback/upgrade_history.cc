@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/planning/versions/releases.h"
@@ -63,8 +64,8 @@ Status CheckNoUpgradeByHand(const Plan& rollback, const World& world) {
     if (ReleaseIn(image, rollback.Target()) > ReleaseIn(node.to_image, rollback.Target()))
       return FailedPrecondition(node.name + " has the image " + image +
                                 ", and Drover did not upgrade it, so it has no backup from before "
-                                "that. To start it: drover repair " +
-                                rollback.spec.name);
+                                "that. To start it: " +
+                                printed::Repair(rollback.spec.name));
   }
   const auto version = [](const NodeView& node) { return ParseVersion(node.version); };
   const auto newest = std::ranges::max_element(cluster.nodes, {}, version);
@@ -75,8 +76,8 @@ Status CheckNoUpgradeByHand(const Plan& rollback, const World& world) {
   return FailedPrecondition(
       newest->name + " runs " + newest->version +
       ", and Drover did not upgrade it, so it has no backup from before that" +
-      (is_mixed ? ". To upgrade the other nodes: drover upgrade " + rollback.spec.name + " --to " +
-                      newest->version
+      (is_mixed ? ". To upgrade the other nodes: " +
+                      printed::Upgrade(rollback.spec.name, newest->version)
                 : ""));
 }
 
@@ -201,7 +202,7 @@ Status UpgradeHistory::CheckOrder(const std::string& id, const World* world,
                               (earlier == nullptr
                                    ? ". To see what runs now: drover status"
                                    : ". To go further back, to " + earlier->plan->from_version +
-                                         ": drover rollout rollback " + earlier->id.str()));
+                                         ": " + printed::RollbackOf(earlier->id.str())));
   }
   std::vector<const Rollout*> changes = ChangesAfter(id);
   // An attempt that has replaced data was in order, and has undone a part of the later ones too.
@@ -221,7 +222,7 @@ Status UpgradeHistory::CheckOrder(const std::string& id, const World* world,
   return FailedPrecondition(
       (later.plan->undo ? "rollback " + later.id.str() + " of " : "") + "rollout " + first +
       " came after " + id + " and changed images: roll back " +
-      (later.plan->undo ? first : "that one") + " first: drover rollout rollback " + first);
+      (later.plan->undo ? first : "that one") + " first: " + printed::RollbackOf(first));
 }
 
 bool UpgradeHistory::CanRollBack(const std::string& id) const {

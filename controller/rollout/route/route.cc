@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <functional>
 
+#include "common/base/printed_commands.h"
 #include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "common/health/node_verdict.h"
-#include "controller/model/update_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -59,9 +59,8 @@ class Router {
     if (const Rollout* attempt = EndedAttempt(); attempt != nullptr && down.empty()) {
       return {.step = RouteStep::kNone,
               .text = "The upgrade to " + attempt->plan->Target() +
-                      " has already ended, and has changed nothing. To undo the one before it: "
-                      "drover rollout rollback " +
-                      s_.upgrade->id.str()};
+                      " has already ended, and has changed nothing. To undo the one before it: " +
+                      printed::RollbackOf(s_.upgrade->id.str())};
     }
     if (s_.rollback_tier != 0) {
       const Nodes old = StoppedOldNodes();
@@ -213,7 +212,7 @@ class Router {
     const std::string& host = gone.front()->member.host;
     return Decide("The agent of host " + host + " is not connected. Decide whether the host " +
                   "comes back. If it does, start it and drover-agent. Otherwise, " +
-                  HowToRetire(s_.cluster, host));
+                  printed::HowToRetire(s_.cluster, host));
   }
 
   [[nodiscard]] std::optional<Route> ChoiceOfData(const Nodes& down) const {
@@ -236,8 +235,7 @@ class Router {
     if (s_.rollback_tier > 0 && s_.upgrade->plan->from_version == goal_.to_version)
       return Decide(text + "Only a rollback leads back.", s_.upgrade->id.str());
     if (newer.size() == s_.nodes.size() && down.empty()) return std::nullopt;  // for P8
-    return Decide(text + "To go on with that version: drover upgrade " + s_.cluster + " --to " +
-                  newest);
+    return Decide(text + "To go on with that version: " + printed::Upgrade(s_.cluster, newest));
   }
 
   // Whether the cluster is as the paused rollout expects it. If not, a new plan is safer.

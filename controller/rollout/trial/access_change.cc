@@ -1,7 +1,8 @@
 #include "controller/rollout/trial/access_change.h"
 
+#include "common/base/printed_commands.h"
 #include "controller/model/agent_endpoint.h"
-#include "controller/model/update_command.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/planning/health/restart_together.h"
 
 namespace drover::rollout {
@@ -56,8 +57,8 @@ std::optional<StartCheck> JudgeAccessChange(const Plan& plan, const PlannedMembe
   if (plan.ChangesVersion() || (plan.ChangesImages() && !adds)) {
     check.remedy =
         "if the new image is the cause, correct the security settings of the node. If you "
-        "have changed them, apply that first: drover restart " +
-        spec.name;
+        "have changed them, apply that first: " +
+        printed::Restart(spec.name);
   } else if (changes_security && plan.observed_nodes > 1) {
     check.evidence += ", so it could not join the other nodes";
     check.remedy =

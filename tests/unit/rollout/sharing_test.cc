@@ -153,9 +153,8 @@ TEST(SharedVersion, AMemberThatGoesBackLeavesTheFileToThoseThatWentOn) {
   EXPECT_EQ(h.members["os-3"].running_version, kOld);
   ASSERT_THAT(back, Not(IsEmpty()));
   EXPECT_THAT(back.front().along, IsEmpty());
-  EXPECT_THAT(h.rollout().outcome,
-              Contains("the file of os-3 names 2.19.1, as os-2 runs it; a resume continues the "
-                       "rollout, `docker compose up` there would upgrade os-3"));
+  EXPECT_THAT(h.rollout().outcome, Contains("the file of os-3 names 2.19.1, as os-2 runs it; "
+                                            "`docker compose up` there would upgrade os-3"));
   h.override = nullptr;
   h.Ask(Request::kResume);
   h.Run();
@@ -188,8 +187,7 @@ TEST(SharedVersion, APauseSaysWhoseFileIsAhead) {
   EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("the file of os-3 names 2.19.1, as os-2")));
   h.Ask(Request::kAbort);
   h.Run();
-  EXPECT_THAT(h.rollout().outcome,
-              Contains(HasSubstr("drover cluster adopt search-prod continues")));
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("`docker compose up` there would upgrade")));
 }
 
 // What the rollout did itself is known also where the world at its end does not show it.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <map>
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/cli/facts.h"
 #include "controller/cli/render/checks.h"
@@ -189,7 +190,7 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
     const std::string purpose = LabelOfAction(action, rollout);
     const bool by_path = done && action.kind() == v1::ACTION_KIND_ROLL_BACK && !path.empty();
     if (purpose.empty()) continue;
-    steps.push_back({purpose, by_path ? "drover rollback " + ShellWord(path) : action.command()});
+    steps.push_back({purpose, by_path ? printed::Rollback(path) : action.command()});
     // After a success nobody has to choose, and the command shows its plan first. But the owner
     // should know in time what it needs.
     if (!done || std::ranges::any_of(rollout.checks(), &v1::CheckResult::needs_admin_certificate))

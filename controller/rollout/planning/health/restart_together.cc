@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 
@@ -20,7 +21,7 @@ std::string HowToRestartTogether(const ClusterSpec& spec) {
                     " stop " + ShellArguments(names));
   }
   return "stop all nodes, which takes search down (" + Joined(stops, "; ") +
-         "), and start them with a backup: drover repair " + spec.name;
+         "), and start them with a backup: " + printed::Repair(spec.name);
 }
 
 }  // namespace drover::rollout

@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/planning/world/world.h"
 
 namespace drover::rollout {
@@ -22,9 +23,9 @@ inline UnfinishedRestoreText TextOf(const UnfinishedRestore& restore) {
   text.problem = restore.has_some_data
                      ? "the cluster lacks data: the snapshot is not fully restored"
                      : "the cluster is empty: the snapshot is not restored";
-  text.finish = restore.has_ended ? "drover rollout rollback " + restore.upgrade
-                                  : "drover rollout resume " + restore.rollback;
-  text.revert = "drover rollout revert " + restore.rollback;
+  text.finish =
+      restore.has_ended ? printed::RollbackOf(restore.upgrade) : printed::Resume(restore.rollback);
+  text.revert = printed::Revert(restore.rollback);
   text.choices = "to finish the rollback: " + text.finish +
                  "; to get the data from before it back: " + text.revert;
   text.subject = "rollout " + restore.rollback + " stack";

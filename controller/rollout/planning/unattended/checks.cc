@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/from_files.h"
@@ -71,10 +72,9 @@ CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
       }
       const auto names = PendingEdits(*world.Project(one.host, one.project), *service);
       if (names.empty()) continue;
-      edits.push_back(
-          {one.name + " would also get the changes to " + Join(names, kMostEdits),
-           "undo them, or deploy them with " +
-               (list == &plan.members ? "drover restart " + plan.spec.name : "Compose")});
+      edits.push_back({one.name + " would also get the changes to " + Join(names, kMostEdits),
+                       "undo them, or deploy them with " +
+                           (list == &plan.members ? printed::Restart(plan.spec.name) : "Compose")});
     }
   }
   const Check check{.id = kOnlyImageCheck, .title = "Pending edits", .repeat = Repeat::kByStopGate};
@@ -92,7 +92,7 @@ CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& 
   return Judge({.id = "U3", .title = "Data loss", .repeat = Repeat::kOnce},
                loss.empty() ? Pass(undo.loss)
                             : Block("a rollback " + loss,
-                                    "to accept that: drover rollout rollback " + undo.rollout),
+                                    "to accept that: " + printed::RollbackOf(undo.rollout)),
                {});
 }
 

@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
-#include "controller/model/log_command.h"
+#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/match.h"
@@ -67,7 +68,7 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashb
   mismatch.only_patch = runs->major == nodes.major && runs->minor == nodes.minor;
   mismatch.text = service.service + "@" + service.host + " runs Dashboards " +
                   ParseImage(image).tag + ", but the nodes run " + nodes.ToString();
-  mismatch.command = "drover upgrade " + spec.name;
+  mismatch.command = printed::Upgrade(spec.name);
   const bool is_newer = *runs > nodes;
   const std::string target = is_newer ? ParseImage(image).tag : nodes.ToString();
   if (!spec.external_files && (is_newer || is_companion)) {
@@ -169,7 +170,7 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
     }
     if (run.migrating || fault.cause.empty()) {
       fault.remedy = "To read its log:";
-      fault.command = LogCommand(place.host, place.project, place.service);
+      fault.command = printed::Log(place.host, place.project, place.service);
     }
     faults.push_back(std::move(fault));
   }
