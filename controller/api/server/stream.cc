@@ -99,6 +99,8 @@ void Stream::Find() {
     const grpc::Status status = ToBytes(*message_, &bytes_);
     if (!status.ok()) found = jobs::Found::End(status);
   }
+  // A client that has seen the end may ask for the source's cluster at once.
+  if (found.what == jobs::Found::What::kEnd) CloseSource();
   std::unique_lock lock(mutex_);
   looking_ = false;
   if (done_) {

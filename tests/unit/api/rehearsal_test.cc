@@ -254,21 +254,11 @@ class ComparingRehearsalTest : public RehearsalTest {
     };
   }
 
-  // The previous rehearsal releases the cluster just after its stream has ended.
-  grpc::Status RehearseWhenFree() {
-    grpc::Status status;
-    EXPECT_TRUE(Eventually([&] {
-      status = Rehearse(&all_);
-      return status.error_message().find("has not finished") == std::string::npos;
-    }));
-    return status;
-  }
-
   // Of the given search and the write.
   std::string Results(pb::RehearsalVerdict verdict) {
     all_.Clear();
     served_.rehearsal_hosts.orders.clear();
-    const grpc::Status status = RehearseWhenFree();
+    const grpc::Status status = Rehearse(&all_);
     EXPECT_TRUE(status.ok()) << status.error_message();
     EXPECT_EQ(all_.verdict(), verdict);
     std::string text;
@@ -326,7 +316,7 @@ TEST_F(ComparingRehearsalTest, TooLittleMemoryOrABrokenCopyIsNoPass) {
   served_.rehearsal_hosts.view.state = fleet::RehearsalView::State::kEnded;
   served_.rehearsal_hosts.view.error =
       MakeStatus(StatusCode::kResourceExhausted, "too little memory");
-  const grpc::Status status = RehearseWhenFree();
+  const grpc::Status status = Rehearse(&all_);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
   EXPECT_EQ(status.error_message(), "not rehearsed: too little memory");
 }
