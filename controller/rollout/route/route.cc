@@ -126,13 +126,14 @@ class Router {
   }
 
   [[nodiscard]] std::string OpenId() const { return open_->id.str(); }
-  [[nodiscard]] bool IsSame() const {
-    return open_ != nullptr && HasGoal(*open_->plan, goal_) && !LeavesFailedBuild(*open_, goal_);
-  }
+  [[nodiscard]] bool IsSame() const { return open_ != nullptr && HasGoal(*open_, goal_); }
 
-  // A failed node that has returned to its previous container was left running.
+  // The open rollout has stopped it, and starts it again when it continues. A failed node that has
+  // returned to its previous container was left running.
   [[nodiscard]] bool AwaitsRollout(const NodeSituation& node) const {
-    return node.IsStoppedByRollout() && (node.progress->node.stopped() || !HasReturned(*open_));
+    const MemberState* state = node.progress;
+    return state != nullptr && !state->skipped && state->step != MemberStep::kDone &&
+           (state->node.stopped() || (state->failure && !HasReturned(*open_)));
   }
 
   // A cleanup may wait without end for a node that is down, so a new plan can take it over.

@@ -15,6 +15,19 @@ bool IsInRange(const std::string& range, const std::optional<Version>& from,
   return from && !VersionsInRange({*version}, range, *from).empty();
 }
 
+// Whether `goal` names only the version, after the nodes have returned from a special build of it.
+bool LeavesFailedBuild(const Rollout& open, const PlanRequest& goal) {
+  const Plan& plan = *open.plan;
+  if (goal.kind != Kind::kUpgrade || !goal.image.empty() || goal.to_version != plan.Target() ||
+      plan.request.image.empty() || !plan.request.final_version.empty() ||
+      !IsPausedAfterReturn(open))
+    return false;
+  // The tag that the version alone stands for has the form of the old one.
+  const PlannedMember& node = plan.members.front();
+  const auto before = ParseVersionTag(node.from_image), tried = ParseVersionTag(node.to_image);
+  return before && tried && before->suffix.empty() && !tried->suffix.empty();
+}
+
 }  // namespace
 
 bool NamesTarget(const std::string& to, const Plan& plan) {
@@ -29,7 +42,9 @@ bool NamesTarget(const std::string& to, const Plan& plan) {
          std::ranges::any_of(plan.members, has_tag);
 }
 
-bool HasGoal(const Plan& plan, const PlanRequest& goal) {
+bool HasGoal(const Rollout& rollout, const PlanRequest& goal) {
+  if (LeavesFailedBuild(rollout, goal)) return false;
+  const Plan& plan = *rollout.plan;
   const PlanRequest& open = plan.request;
   if (goal.repair || open.repair) return goal.repair && open.repair && !open.restored;
   if (goal.kind == Kind::kRollback || plan.undo)
@@ -49,18 +64,6 @@ bool HasGoal(const Plan& plan, const PlanRequest& goal) {
   return goal.image == open.image_pattern ||
          std::ranges::count(plan.members, FillVersion(goal.image, plan.Target()),
                             &PlannedMember::to_image) > 0;
-}
-
-bool LeavesFailedBuild(const Rollout& open, const PlanRequest& goal) {
-  const Plan& plan = *open.plan;
-  if (goal.kind != Kind::kUpgrade || !goal.image.empty() || goal.to_version != plan.Target() ||
-      plan.request.image.empty() || !plan.request.final_version.empty() ||
-      !IsPausedAfterReturn(open))
-    return false;
-  // The tag that the version alone stands for has the form of the old one.
-  const PlannedMember& node = plan.members.front();
-  const auto before = ParseVersionTag(node.from_image), tried = ParseVersionTag(node.to_image);
-  return before && tried && before->suffix.empty() && !tried->suffix.empty();
 }
 
 }  // namespace drover::rollout

@@ -13,10 +13,7 @@ namespace drover::rollout {
 // a vendor's tag.
 bool NamesTarget(const std::string& to, const Plan& plan);
 
-bool HasGoal(const Plan& plan, const PlanRequest& goal);
-
-// Whether `goal` names only the version, after the nodes have returned from a special build of it.
-bool LeavesFailedBuild(const Rollout& open, const PlanRequest& goal);
+bool HasGoal(const Rollout& rollout, const PlanRequest& goal);
 
 }  // namespace drover::rollout
 

@@ -25,12 +25,6 @@ struct NodeSituation {
   // In the open rollout; null if that does not include it.
   const PlannedMember* planned = nullptr;
   const MemberState* progress = nullptr;
-
-  // The open rollout has stopped it, and starts it again when it continues.
-  [[nodiscard]] bool IsStoppedByRollout() const {
-    return progress != nullptr && !progress->skipped && progress->step != MemberStep::kDone &&
-           (progress->node.stopped() || progress->failure);
-  }
 };
 
 // The pointers are into the history, and null if there is no such rollout.
