@@ -92,7 +92,9 @@ StatusOr<rollout::RollbackChoice> ChooseWithoutUpgrade(const rollout::UpgradeHis
                                                        const rollout::World& world) {
   if (std::optional<rollout::Rollout> by_hand = rollout::UpgradeByHand(spec, world)) {
     const auto request = rollout::UndoRequest(*by_hand, 1, world);
-    if (request.ok()) return rollout::RollbackChoice{*std::move(by_hand), 1, *request};
+    if (request.ok())
+      return rollout::RollbackChoice{*std::move(by_hand), rollout::RollbackMethod::kReplicas,
+                                     *request};
     const std::string& newest = by_hand->plan->Target();
     return FailedPrecondition(
         "Drover did not upgrade the nodes that run " + newest +
@@ -158,7 +160,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
                  : rollout::ChooseRollback(upgrades, id, wanted.tier, &seen,
                                            FindDeletedBackups(observer_, spec, upgrades, id)));
   const rollout::Rollout& undone = choice.upgrade;
-  if (choice.tier == 0) return rollout::UndoRequest(undone, 0, seen).status();
+  if (choice.method == rollout::RollbackMethod::kNothingToReplace)
+    return rollout::UndoRequest(undone, 0, seen).status();
   if (id.empty() && wanted.tier > 1)
     return FailedPrecondition("Drover did not upgrade these nodes, so it has no backup of them");
   rollout::PlanRequest& request = choice.request;

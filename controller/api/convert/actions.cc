@@ -28,6 +28,7 @@ using rollout::PauseCause;
 using rollout::Phase;
 using rollout::PlannedMember;
 using rollout::Request;
+using rollout::RollbackMethod;
 using rollout::Rollout;
 
 pb::ActionKind KindOf(const rollout::Asked& asked) {
@@ -92,7 +93,7 @@ class Offer {
   }
 
   void Revert() {
-    if (!rollout::IsRevertible(rollout_) || !HasAgents()) return;
+    if (!rollout::IsRevertible(rollout_) || !HasAgents(/*of_all=*/true)) return;
     if (history_ != nullptr &&
         !rollout::FindRollbackToRevert(rollout_.id, history_->rollouts()).ok())
       return;
@@ -113,6 +114,7 @@ class Offer {
 
   // A repair that kept the version can be rolled back too, but only `drover repair` advises that.
   bool CanRollBack() const { return rollout_.plan->ChangesVersion() && Choose(id_).has_value(); }
+  bool CanRebuild() const { return Choose(id_) == RollbackMethod::kReplicas; }
 
   void RollBack() {
     RollBack("Rolls back to " + rollout_.plan->from_version +
@@ -130,12 +132,12 @@ class Offer {
 
   void RollBack(const std::string& text, const std::string& id, int wanted = 0,
                 pb::ActionKind kind = pb::ACTION_KIND_OTHER) {
-    const std::optional<int> tier = Choose(id, wanted);
-    if (!tier) return;
+    const std::optional<RollbackMethod> method = Choose(id, wanted);
+    if (!method) return;
     const Rollout* upgrade = Known(id);
     Add(pb::ACTION_PURPOSE_ROLL_BACK, text,
         printed::RollbackOf(id) + (wanted == 0 ? "" : " --tier " + std::to_string(wanted)),
-        CostOfRollback(upgrade == nullptr ? rollout_ : *upgrade, *tier));
+        CostOfRollback(upgrade == nullptr ? rollout_ : *upgrade, *method));
     actions_.back().set_kind(kind);
   }
 
@@ -170,24 +172,28 @@ class Offer {
     return history_ == nullptr ? nullptr : history_->Find(id);
   }
 
-  // The tier of the rollback, or 0 if only its plan can tell. No value if there is none.
-  std::optional<int> Choose(const std::string& id, int wanted = 0) const {
-    if (id != id_ && Known(id) == nullptr)
-      return HasAgents() ? std::optional(wanted) : std::nullopt;
+  // No value if there is no such rollback.
+  std::optional<RollbackMethod> Choose(const std::string& id, int wanted = 0) const {
+    if (id != id_ && Known(id) == nullptr) {
+      if (!HasAgents(/*of_all=*/true)) return std::nullopt;
+      return wanted == 0 ? RollbackMethod::kUnknown : static_cast<RollbackMethod>(wanted);
+    }
     const auto choice = Known(id) != nullptr
                             ? ChooseRollback(*history_, id, wanted)
                             : ChooseRollback(rollout::UpgradeHistory({rollout_}), id, wanted);
-    if (!choice.ok() || choice->tier == 0 || !HasAgents()) return std::nullopt;
+    if (!choice.ok() || choice->method == RollbackMethod::kNothingToReplace) return std::nullopt;
+    const bool may_rebuild =
+        choice->method == RollbackMethod::kReplicas || choice->method == RollbackMethod::kUnknown;
+    if (!HasAgents(/*of_all=*/id != id_ || !may_rebuild)) return std::nullopt;
     // This rollout has changed the cluster since that one observed its shards.
-    return id != id_ && choice->tier == 1 ? 0 : choice->tier.value_or(0);
+    return id != id_ && may_rebuild ? RollbackMethod::kUnknown : choice->method;
   }
 
-  // A rollback's check B1 blocks without them.
-  bool HasAgents() const {
-    const bool rebuilds = ExpectedTier(rollout_).value_or(1) == 1;
+  // Of the upgraded nodes, or of all. A rollback's check B1 blocks without them.
+  bool HasAgents(bool of_all) const {
     for (size_t i = 0; i < std::min(rollout_.members.size(), rollout_.plan->members.size()); ++i) {
       const PlannedMember& node = rollout_.plan->members[i];
-      const bool is_changed = !rebuilds || rollout_.members[i].NewImageRan();
+      const bool is_changed = of_all || rollout_.members[i].NewImageRan();
       if (is_changed && LacksAgent(rollout_, node) && !rollout_.WasRemoved(node)) return false;
     }
     return true;
@@ -265,8 +271,7 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
 
 // Another try rarely helps a node that has failed on the new version and could not be returned. In
 // a rolling upgrade the others serve meanwhile, so that is worth no loss of writes.
-bool RecommendsRollback(const Rollout& rollout) {
-  const bool rebuilds = ExpectedTier(rollout) == 1;
+bool RecommendsRollback(const Rollout& rollout, bool rebuilds) {
   const bool stops_all = rollout.plan->StopsAll() || rollout.members.size() == 1;
   return std::ranges::any_of(rollout.members, [&](const MemberState& node) {
     if (!node.failure || !node.NewImageRan()) return false;
@@ -278,7 +283,7 @@ bool RecommendsRollback(const Rollout& rollout) {
 // The recommended action comes first.
 void AddPaused(const Rollout& rollout, Offer* offer) {
   const std::vector<const PlannedMember*> failed = FailedOf(rollout);
-  const bool back_first = offer->CanRollBack() && RecommendsRollback(rollout);
+  const bool back_first = offer->CanRollBack() && RecommendsRollback(rollout, offer->CanRebuild());
   if (back_first) offer->RollBack();
   GoOn(rollout, failed, offer);
   const bool none_down = (failed.empty() || HasReturned(rollout) || rollout.plan->request.repair) &&

@@ -73,22 +73,32 @@ std::string CostOfAbort(const Rollout& rollout) {
   return Joined(costs, ", and ");
 }
 
-std::string CostOfRollback(const Rollout& upgrade, int tier) {
-  std::string cost = "may stop the cluster, and lose the writes since the backup";
-  if (tier == 1) {
-    cost = "rebuilds " + NodesThat(upgrade, &MemberState::NewImageRan) +
-           " from replicas, and loses nothing, if the other nodes are up";
-  } else if (tier == 2) {
-    cost = "stops the cluster, and loses any writes since the volume backups";
-  } else if (tier == 3) {
-    cost = "stops the cluster, and loses all writes since the snapshot";
-    if (const auto& obstacles = upgrade.plan->restore_obstacles; !obstacles.empty()) {
-      cost += "; it is refused unless this is fixed: " + Joined(obstacles, "; ");
-    }
-    if (LacksAdminCertificate(upgrade.plan->spec))
-      cost +=
-          "; it needs the admin certificate and its key, and asks for the files unless Drover has "
-          "them";
+std::string CostOfRollback(const Rollout& upgrade, rollout::RollbackMethod method) {
+  using enum rollout::RollbackMethod;
+  std::string cost;
+  switch (method) {
+    case kNothingToReplace:
+      return "ends the upgrade on " + upgrade.plan->from_version + ", and loses nothing";
+    case kUnknown:
+      cost = "may stop the cluster, and lose the writes since the backup";
+      break;
+    case kReplicas:
+      cost = "rebuilds " + NodesThat(upgrade, &MemberState::NewImageRan) +
+             " from replicas, and loses nothing, if the other nodes are up";
+      break;
+    case kVolumeBackups:
+      cost = "stops the cluster, and loses any writes since the volume backups";
+      break;
+    case kSnapshot:
+      cost = "stops the cluster, and loses all writes since the snapshot";
+      if (const auto& obstacles = upgrade.plan->restore_obstacles; !obstacles.empty()) {
+        cost += "; it is refused unless this is fixed: " + Joined(obstacles, "; ");
+      }
+      if (LacksAdminCertificate(upgrade.plan->spec))
+        cost +=
+            "; it needs the admin certificate and its key, and asks for the files unless Drover "
+            "has "
+            "them";
   }
   return upgrade.plan->request.from_files ? cost + "; revert the Compose files first" : cost;
 }

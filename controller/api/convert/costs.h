@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/rollout.h"
 
 namespace drover::api {
@@ -11,8 +12,7 @@ namespace drover::api {
 std::string CostOfOutdatedBackups(const rollout::Rollout& rollout);  // of a resume
 std::string CostOfRetry(const rollout::Rollout& rollout);
 std::string CostOfAbort(const rollout::Rollout& rollout);
-// `tier` is 0 if it is unknown.
-std::string CostOfRollback(const rollout::Rollout& upgrade, int tier);
+std::string CostOfRollback(const rollout::Rollout& upgrade, rollout::RollbackMethod method);
 std::string CostOfRevert(const rollout::Rollout& rollback);
 
 }  // namespace drover::api

@@ -100,9 +100,9 @@ void NoteRepository(Engine& e, const World& world) {
 void AddUndone(Engine& e, const World& world) {
   if (!e.plan().undo) return;
   const Undo& undo = *e.plan().undo;
-  const std::string what = e.plan().Reverts()
-                               ? "reverted rollback " + undo.reverts
-                               : "rollback of " + undo.rollout + " " + RollbackMethod(undo.tier);
+  const std::string what =
+      e.plan().Reverts() ? "reverted rollback " + undo.reverts
+                         : "rollback of " + undo.rollout + " " + drover::RollbackMethod(undo.tier);
   const std::string line = what + ", " + undo.loss;
   const bool is_uncounted = undo.lossy && undo.tier == 2 && !e.r().backups.operations_lost();
   e.r().outcome.push_back(is_uncounted ? line : Routine(e, line));

@@ -68,12 +68,14 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
   DROVER_ASSIGN_OR_RETURN(const int tier, TierAfterAttempts(history, id, wanted));
   DROVER_RETURN_IF_ERROR(CheckUndoable(upgrade));
   if (tier == 0 && HasNothingToUndo(upgrade, world)) {
-    choice.tier = 0;
+    choice.method = RollbackMethod::kNothingToReplace;
   } else if (world == nullptr) {
-    choice.tier = tier > 1 ? FindWayBack(upgrade, nullptr, tier).tier : ExpectedTier(upgrade);
-    const bool lacks_snapshot = choice.tier == 3 && upgrade.prospects.rollback_tier == kNoTier;
-    if (choice.tier == kNoTier || lacks_snapshot)
+    const std::optional<int> expected =
+        tier > 1 ? FindWayBack(upgrade, nullptr, tier).tier : ExpectedTier(upgrade);
+    const bool lacks_snapshot = expected == 3 && upgrade.prospects.rollback_tier == kNoTier;
+    if (expected == kNoTier || lacks_snapshot)
       return FailedPrecondition("rollout " + id + " has no rollback");
+    if (expected) choice.method = static_cast<RollbackMethod>(*expected);
   } else {
     auto request = UndoRequest(upgrade, tier, *world);
     if (!request.ok() && history.FinishesUpgradeByHand(*stored))
@@ -81,8 +83,9 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
                                 ". Drover did not upgrade the nodes that ran " +
                                 stored->plan->Target() + " first");
     DROVER_ASSIGN_OR_RETURN(choice.request, std::move(request));
-    choice.tier = choice.request.tier;
-    if (choice.tier == 3) upgrade = history.WithSnapshotInventory(upgrade);
+    choice.method = static_cast<RollbackMethod>(choice.request.tier);
+    if (choice.method == RollbackMethod::kSnapshot)
+      upgrade = history.WithSnapshotInventory(upgrade);
     TakeRepositoriesOfAttempts(history.rollouts(), &upgrade);
   }
   return choice;

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_CHOICE_H_
 #define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_CHOICE_H_
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,11 +12,19 @@
 
 namespace drover::rollout {
 
+// The first four have the numbers of the stored tiers.
+enum class RollbackMethod : uint8_t {
+  kNothingToReplace,
+  kReplicas,
+  kVolumeBackups,
+  kSnapshot,
+  kUnknown  // it depends on shards that were not observed
+};
+
 struct RollbackChoice {
   Rollout upgrade;  // its record, corrected by what later rollouts have done
-  // 0: no data has to be replaced. No value if that depends on shards that were not observed.
-  std::optional<int> tier = std::nullopt;
-  PlanRequest request = {};  // if there was an observation, and the tier is above 0
+  RollbackMethod method = RollbackMethod::kUnknown;
+  PlanRequest request = {};  // if there was an observation, and there is data to replace
 };
 
 // The rollback of the rollout `id` with the tier `wanted`, or with the best one if that is 0. Fails

@@ -213,7 +213,7 @@ WayBack OfTier(const Rollout& rollout, const ClusterObservation* cluster, int ti
 
 std::string WayBack::ToString() const {
   if (tier == kNoTier) return "none: finish the upgrade (" + because + ")";
-  return RollbackMethod(tier) + ", " + does + ", " + loss +
+  return drover::RollbackMethod(tier) + ", " + does + ", " + loss +
          (because.empty() ? "" : " (" + because + ")");
 }
 

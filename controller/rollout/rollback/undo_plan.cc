@@ -307,7 +307,8 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World&
   const WayBack way = FindWayBack(undone, ClusterOf(world), tier);
   if (way.tier == kNoTier) {
     return FailedPrecondition("there is no rollback of rollout " + id +
-                              (tier == 0 ? "" : " " + RollbackMethod(tier)) + ": " + way.because);
+                              (tier == 0 ? "" : " " + drover::RollbackMethod(tier)) + ": " +
+                              way.because);
   }
   if (UpgradedMembers(undone, ClusterOf(world)).empty() && tier == 0) {
     return FailedPrecondition("the new image has opened no volume, there is nothing to undo. " +
@@ -341,7 +342,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   const Rollout undone = WithCurrentNodes(upgrade, spec, world);
   const WayBack way = FindWayBack(undone, ClusterOf(world), request.tier);
   if (way.tier != request.tier) {
-    return FailedPrecondition("a rollback " + RollbackMethod(request.tier) +
+    return FailedPrecondition("a rollback " + drover::RollbackMethod(request.tier) +
                               " is no longer available: " + way.because);
   }
   Plan plan;

@@ -46,7 +46,7 @@ void OnUndoChecked(Engine& e, const World& world) {
   e.r().snapshot.state = "SUCCESS";
   e.Say("rollout.undoes", (e.plan().Reverts() ? "reverts rollback " + e.plan().undo->reverts
                                               : "undoes rollout " + e.plan().undo->rollout + " " +
-                                                    RollbackMethod(e.plan().undo->tier)) +
+                                                    drover::RollbackMethod(e.plan().undo->tier)) +
                               ": " + e.plan().undo->loss);
   EnterAtBoundary(e, Phase::kPrefetching);
 }

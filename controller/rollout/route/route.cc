@@ -54,7 +54,7 @@ class Router {
     if (open_ != nullptr && open_->plan->request.drain) return *Held();
     if (IsSame() && HasOnlyToFinish() && CanResume()) return Resume();
     const Nodes down = Where(&NodeSituation::is_down);
-    const bool rebuilds = s_.rollback_tier == 1 || s_.upgrade == nullptr;
+    const bool rebuilds = s_.rollback == RollbackMethod::kReplicas || s_.upgrade == nullptr;
     if (const auto gone = HostsGone(); gone && !rebuilds) return *gone;
     if (const Rollout* attempt = EndedAttempt(); attempt != nullptr && down.empty()) {
       return {.step = RouteStep::kNone,
@@ -62,7 +62,7 @@ class Router {
                       " has already ended, and has changed nothing. To undo the one before it: " +
                       printed::RollbackOf(s_.upgrade->id.str())};
     }
-    if (s_.rollback_tier != 0) {
+    if (s_.rollback != RollbackMethod::kNothingToReplace) {
       const Nodes old = StoppedOldNodes();
       if (old.empty()) return PlanRollback();
       Route route = StartFirst(old, /*may_replace=*/false);
@@ -233,7 +233,7 @@ class Router {
     const std::string newest = s_.Newest().value_or(Version()).ToString();
     const std::string text = newer.front()->name + " has run " + newest + ", and " +
                              goal_.to_version + " cannot open its data. ";
-    if (s_.rollback_tier > 0 && s_.upgrade->plan->from_version == goal_.to_version)
+    if (s_.RollbackReplacesData() && s_.upgrade->plan->from_version == goal_.to_version)
       return Decide(text + "Only a rollback leads back.", s_.upgrade->id.str());
     if (newer.size() == s_.nodes.size() && down.empty()) return std::nullopt;  // for P8
     return Decide(text + "To go on with that version: " + printed::Upgrade(s_.cluster, newest));
@@ -385,7 +385,7 @@ class Router {
   // A new plan would replace the data again, and lose what clients have written since.
   [[nodiscard]] bool HasOnlyToFinish() const {
     return s_.half_replaced == nullptr && !LacksSnapshotData(*open_) &&
-           (s_.rollback_tier <= 0 || (open_->plan->StopsAll() && NewImageRan(*open_)));
+           (!s_.RollbackReplacesData() || (open_->plan->StopsAll() && NewImageRan(*open_)));
   }
 
   // With them, the upgraded nodes may be rebuilt from replicas, which loses nothing.

@@ -91,10 +91,10 @@ bool IsUnfinishedUpgrade(const SnapshotView& snapshot, const Situation& situatio
          upgrade->SnapshotName() == snapshot.name;
 }
 
-int RollbackTier(const Situation& situation, const World& world) {
-  if (situation.upgrade == nullptr) return 0;
-  const auto choice = ChooseRollback(*situation.history, situation.upgrade->id.str(), 0, &world);
-  return choice.ok() ? choice->tier.value_or(kNoTier) : kNoTier;
+std::optional<RollbackMethod> MethodOfRollback(const Situation& situation, const World* world) {
+  if (situation.upgrade == nullptr) return RollbackMethod::kNothingToReplace;
+  const auto choice = ChooseRollback(*situation.history, situation.upgrade->id.str(), 0, world);
+  return choice.ok() ? std::optional(choice->method) : std::nullopt;
 }
 
 }  // namespace
@@ -150,7 +150,7 @@ Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
                                open->snapshot_done && !open->plan->snapshot.empty() &&
                                (!newest || newest->name != open->SnapshotName());
   }
-  situation.rollback_tier = RollbackTier(situation, world);
+  situation.rollback = MethodOfRollback(situation, &world);
   return situation;
 }
 

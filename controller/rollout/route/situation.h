@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/rollout/rollback/upgrade_history.h"
+#include "controller/rollout/rollback/choice.h"
 
 namespace drover::rollout {
 
@@ -41,8 +41,12 @@ struct Situation {
   // The snapshot from before an upgrade that has changed some nodes, and is not finished.
   std::optional<SnapshotOrigin> first_snapshot = std::nullopt;
   bool lacks_snapshot = false;  // that of the open rollout is gone
-  int rollback_tier = 0;        // of `upgrade`; kNoTier if it has no rollback
+                                // Of `upgrade`. No value if it cannot be rolled back.
+  std::optional<RollbackMethod> rollback = RollbackMethod::kNothingToReplace;
 
+  [[nodiscard]] bool RollbackReplacesData() const {
+    return rollback && rollback != RollbackMethod::kNothingToReplace;
+  }
   [[nodiscard]] std::optional<Version> Oldest() const;
   [[nodiscard]] std::optional<Version> Newest() const;
   // Whether the node has failed in `upgrade`, on the image that its container still has.

@@ -341,13 +341,13 @@ TEST_F(FreshClusterTest, OnceTheNodesAreEmptyTheNextAttemptRestoresTheSnapshotTo
   };
   h.Run([&] { return h.rollout().refill.repository_registered; });
   const std::vector<Rollout> attempts = {unmoved, h.rollout()};
-  EXPECT_EQ(choose(0, attempts)->tier, 3);
+  EXPECT_EQ(choose(0, attempts)->method, RollbackMethod::kSnapshot);
   EXPECT_THAT(Message(choose(1, attempts).status()), HasSubstr("there are no replicas"));
   h.Run();
   Rollout restored = h.rollout();
   restored.phase = Phase::kPaused;
   EXPECT_FALSE(choose(0, {restored}).ok());
-  EXPECT_EQ(choose(3, {restored})->tier, 3);
+  EXPECT_EQ(choose(3, {restored})->method, RollbackMethod::kSnapshot);
 }
 
 // Somebody has made an index in the new cluster: an operator takes it away and resumes.

@@ -69,7 +69,7 @@ class RouteTest : public ::testing::Test {
     Run(node, kNew);
     upgrade_.members[node].node.NewImageSeen();
     upgrade_.members[node].step = MemberStep::kDone;
-    situation_.rollback_tier = node == 0 ? 1 : 3;
+    situation_.rollback = node == 0 ? RollbackMethod::kReplicas : RollbackMethod::kSnapshot;
     situation_.first_snapshot = SnapshotOrigin{"up", "", "2.19.1", "2.19.4", {}, {}};
   }
   void Pause(PauseCause cause, const std::string& by = "") {
@@ -222,7 +222,7 @@ TEST_F(RouteTest, TheGoalIsMet) {
   // The plan and the diagnosis say so.
   Expect({{Upgrade(), "plan"}, {Repair(), "repair"}});
   AddRollback(Phase::kRolledBack);
-  situation_.rollback_tier = 0;
+  situation_.rollback = RollbackMethod::kNothingToReplace;
   Expect({{Rollback(), "none"}});
 }
 
