@@ -4,6 +4,7 @@
 #define DROVER_CONTROLLER_CLI_FACTS_H_
 
 #include <string>
+#include "common/base/rollout_type.h"
 #include "controller/cli/control.h"
 #include "drover/control/v1/attention.pb.h"
 
@@ -12,6 +13,9 @@ namespace drover::cli {
 v1::ActionPurpose PurposeOf(const v1::Action& action, const v1::Rollout& rollout);
 v1::ActionPurpose PurposeOf(const v1::AttentionItem& item);
 v1::ActionPurpose PurposeOfNextCommand(const v1::Rollout& rollout, int index);
+
+RolloutType TypeOf(const v1::Plan& plan);
+RolloutType TypeOf(const v1::Rollout& rollout);
 
 bool HasDowntime(const v1::Plan& plan);
 bool HasDatabaseFault(const v1::GetControllerResponse& controller);

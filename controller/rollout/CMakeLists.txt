@@ -174,6 +174,7 @@ drover_room(drover_rollout
     rollback/deleted_backups.cc
     gate/booting_node.cc
     rollback/choice.cc
+    route/descriptions.cc
     route/route.cc
     route/same_goal.cc
     route/situation.cc

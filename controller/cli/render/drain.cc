@@ -1,6 +1,7 @@
 #include "controller/cli/render/drain.h"
 
 #include "common/base/words.h"
+#include "controller/cli/facts.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
 
@@ -42,11 +43,7 @@ std::string DescribeDrain(const v1::Drain& drain, const View& view) {
 }
 
 std::string KindOf(const v1::Rollout& rollout) {
-  if (rollout.backup_only()) return "backup";
-  if (rollout.restores_backup()) return "restore";
-  if (rollout.repair()) return "repair";
-  if (!rollout.reverts().empty()) return "revert";
-  if (!rollout.has_drain()) return KindWord(rollout.kind());
+  if (!rollout.has_drain()) return NounOf(TypeOf(rollout));
   const v1::Drain& drain = rollout.drain();
   return Sanitize((drain.action().empty() ? "drain" : drain.action()) + " of " + drain.host());
 }

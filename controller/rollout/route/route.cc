@@ -10,6 +10,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/route/descriptions.h"
 #include "controller/rollout/route/same_goal.h"
 #include "controller/rollout/route/situation.h"
 
@@ -17,15 +18,6 @@ namespace drover::rollout {
 namespace {
 
 using Nodes = std::vector<const NodeSituation*>;
-
-// "os-1 is stopped; os-2 has exited with code 1. "
-std::string DescribeStates(const Nodes& nodes) {
-  constexpr size_t kMostStates = 3;
-  std::vector<std::string> states;
-  for (const NodeSituation* node : nodes) states.push_back(node->name + " " + node->state);
-  if (states.size() > kMostStates) return std::to_string(states.size()) + " nodes are down. ";
-  return states.empty() ? "" : Joined(states, "; ") + ". ";
-}
 
 class Router {
  public:
@@ -84,7 +76,8 @@ class Router {
   }
 
   [[nodiscard]] Route Repair() const {
-    if (IsWorking()) return IsSame() ? AwaitOpenRollout() : Decide(DescribeWait(), OpenId());
+    if (IsWorking())
+      return IsSame() ? AwaitOpenRollout() : Decide(DescribeWaitOf(*open_), OpenId());
     if (const auto gone = HostsGone()) return *gone;
     if (IsSame()) return CanResume() ? Resume() : EndingOpen({.step = RouteStep::kRepair});
     const Nodes failed = Where([this](const auto& node) { return HasFailedOnUpgrade(node); });
@@ -146,30 +139,7 @@ class Router {
            std::ranges::none_of(s_.nodes, blocks_cleanup);
   }
 
-  // "Upgrade 7f3c9a1e to 2.19.4 is paused."
-  [[nodiscard]] std::string DescribeOpen() const {
-    const Plan& plan = *open_->plan;
-    const std::string kind = plan.Reverts()             ? "Revert "
-                             : plan.undo                ? "Rollback "
-                             : plan.request.repair      ? "Repair "
-                             : plan.request.backup_only ? "Backup "
-                             : plan.ChangesVersion()    ? "Upgrade "
-                                                        : "Restart ";
-    const Hold* hold = FindHold(*open_, PauseCause::kOperator);
-    const std::string state = open_->phase == Phase::kRestoring       ? " is cleaning up"
-                              : open_->phase != Phase::kPaused        ? " is running"
-                              : hold != nullptr && !hold->by.empty()  ? " was paused by " + hold->by
-                              : HasHold(*open_, PauseCause::kFailure) ? " is paused after a failure"
-                                                                      : " is paused";
-    return kind + OpenId() + (plan.ChangesVersion() ? " to " + plan.Target() : "") + state + ".";
-  }
-
-  [[nodiscard]] std::string DescribeWait() const {
-    const auto node =
-        std::ranges::find_if(open_->members, [](const auto& one) { return one.wait.has_value(); });
-    const std::optional<Wait>& wait = node == open_->members.end() ? open_->wait : node->wait;
-    return DescribeOpen() + (wait ? " It waits for " + wait->reason + "." : "");
-  }
+  [[nodiscard]] std::string DescribeOpen() const { return DescribeOpenRollout(*open_); }
 
   static Route Decide(std::string text, std::string choices_of = "") {
     return {

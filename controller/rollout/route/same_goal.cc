@@ -30,6 +30,20 @@ bool LeavesFailedBuild(const Rollout& open, const PlanRequest& goal) {
 
 }  // namespace
 
+RolloutType TypeOf(const Plan& plan) {
+  const PlanRequest& request = plan.request;
+  const RolloutFields fields{
+      .restores = request.restored.has_value(),
+      .repairs = request.repair,
+      .reverts = plan.Reverts(),
+      .rolls_back = plan.undo.has_value(),
+      .backs_up = request.backup_only,
+      .drains = request.drain.has_value(),
+      .upgrades = plan.ChangesVersion(),
+      .has_only_companions = plan.members.empty() && !plan.companions.empty()};
+  return fields.Type();
+}
+
 bool NamesTarget(const std::string& to, const Plan& plan) {
   const std::string& last = plan.request.final_version;
   const auto has_tag = [&to](const PlannedMember& node) {

@@ -4,10 +4,13 @@
 
 #include <string>
 
+#include "common/base/rollout_type.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/rollout.h"
 
 namespace drover::rollout {
+
+RolloutType TypeOf(const Plan& plan);
 
 // Whether `to`, as typed after --to, means the target of the plan: as a version, as a range or as
 // a vendor's tag.

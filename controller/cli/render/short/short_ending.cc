@@ -55,17 +55,32 @@ std::string InWholeSeconds(Millis span) {
   return Brief(std::chrono::ceil<std::chrono::seconds>(span));
 }
 
+std::string WhatWasDone(const v1::Rollout& rollout) {
+  const std::string& version = rollout.to_version();
+  switch (TypeOf(rollout)) {
+    case RolloutType::kRestore:
+    case RolloutType::kRepair:
+      return "Search is up, on " + version;
+    case RolloutType::kRevert:
+      return "Reverted the rollback";
+    case RolloutType::kRollback:
+      return "Rolled back to " + version;
+    case RolloutType::kUpgrade:
+      return "Upgraded to " + version;
+    case RolloutType::kCompanions:
+      return "Upgraded the other services to " + version;
+    case RolloutType::kBackup:
+      return "Backed up";
+    case RolloutType::kDrain:
+    case RolloutType::kRestart:
+      break;
+  }
+  return "Restarted";
+}
+
 std::string SuccessInWords(const v1::Rollout& rollout, bool without_pause,
                            std::optional<Millis> move_downtime) {
-  const std::string& version = rollout.to_version();
-  std::string text = rollout.repair()                              ? "Search is up, on " + version
-                     : !rollout.reverts().empty()                  ? "Reverted the rollback"
-                     : rollout.kind() == v1::ROLLOUT_KIND_ROLLBACK ? "Rolled back to " + version
-                     : rollout.kind() == v1::ROLLOUT_KIND_UPGRADE  ? "Upgraded to " + version
-                     : rollout.members().empty() && !rollout.companions().empty()
-                         ? "Upgraded the other services to " + version
-                     : rollout.backup_only() ? "Backed up"
-                                             : "Restarted";
+  std::string text = WhatWasDone(rollout);
   text += rollout.problems().empty() ? "." : ", but not everything works.";
   if (const std::optional<Millis> down = DowntimeOf(rollout); down && without_pause) {
     text += " Search was down for " + InWholeSeconds(*down) + ".";

@@ -24,16 +24,28 @@ constexpr int kMostNamedNodes = 6;
 constexpr Millis kLongRollout{120'000};
 
 std::string PlanTitle(const v1::Plan& plan) {
-  if (plan.members().empty() && !plan.companions().empty() && plan.undoes().empty())
-    return "Upgrade the companions of " + Sanitize(plan.cluster());
-  if (plan.backup_only()) return "Back up " + Sanitize(plan.cluster());
-  const std::string verb = plan.repair()                              ? "Repair "
-                           : !plan.reverts().empty()                  ? "Revert the rollback of "
-                           : plan.kind() == v1::ROLLOUT_KIND_ROLLBACK ? "Roll back "
-                           : plan.kind() == v1::ROLLOUT_KIND_RESTART  ? "Restart "
-                                                                      : "Upgrade ";
+  const std::string cluster = Sanitize(plan.cluster());
   const std::string versions = Versions(plan.from_version(), plan.to_version());
-  return verb + Sanitize(plan.cluster()) + (versions.empty() ? "" : ": " + versions);
+  std::string subject = cluster + (versions.empty() ? "" : ": " + versions);
+  switch (TypeOf(plan)) {
+    case RolloutType::kCompanions:
+      return "Upgrade the companions of " + cluster;
+    case RolloutType::kBackup:
+      return "Back up " + cluster;
+    case RolloutType::kRestore:
+    case RolloutType::kRepair:
+      return "Repair " + subject;
+    case RolloutType::kRevert:
+      return "Revert the rollback of " + subject;
+    case RolloutType::kRollback:
+      return "Roll back " + subject;
+    case RolloutType::kDrain:
+    case RolloutType::kRestart:
+      return "Restart " + subject;
+    case RolloutType::kUpgrade:
+      return "Upgrade " + subject;
+  }
+  return subject;
 }
 
 std::string ServicesInWords(const PlannedServices& planned) {

@@ -1,0 +1,42 @@
+#include "controller/rollout/route/descriptions.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include "common/base/words.h"
+#include "controller/rollout/holds.h"
+#include "controller/rollout/route/same_goal.h"
+
+namespace drover::rollout {
+
+std::string DescribeStates(const std::vector<const NodeSituation*>& nodes) {
+  constexpr size_t kMostStates = 3;
+  std::vector<std::string> states;
+  states.reserve(nodes.size());
+  for (const NodeSituation* node : nodes) states.push_back(node->name + " " + node->state);
+  if (states.size() > kMostStates) return std::to_string(states.size()) + " nodes are down. ";
+  return states.empty() ? "" : Joined(states, "; ") + ". ";
+}
+
+std::string DescribeOpenRollout(const Rollout& open) {
+  const Plan& plan = *open.plan;
+  std::string type = NounOf(TypeOf(plan));
+  type.front() = static_cast<char>(std::toupper(type.front()));
+  const Hold* hold = FindHold(open, PauseCause::kOperator);
+  const std::string state = open.phase == Phase::kRestoring        ? " is cleaning up"
+                            : open.phase != Phase::kPaused         ? " is running"
+                            : hold != nullptr && !hold->by.empty() ? " was paused by " + hold->by
+                            : HasHold(open, PauseCause::kFailure)  ? " is paused after a failure"
+                                                                   : " is paused";
+  return type + " " + open.id.str() + (plan.ChangesVersion() ? " to " + plan.Target() : "") +
+         state + ".";
+}
+
+std::string DescribeWaitOf(const Rollout& open) {
+  const auto node =
+      std::ranges::find_if(open.members, [](const auto& one) { return one.wait.has_value(); });
+  const std::optional<Wait>& wait = node == open.members.end() ? open.wait : node->wait;
+  return DescribeOpenRollout(open) + (wait ? " It waits for " + wait->reason + "." : "");
+}
+
+}  // namespace drover::rollout
