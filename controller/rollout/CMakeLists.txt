@@ -175,6 +175,7 @@ drover_room(drover_rollout
     gate/booting_node.cc
     rollback/choice.cc
     route/descriptions.cc
+    route/next_request.cc
     route/route.cc
     route/same_goal.cc
     route/situation.cc

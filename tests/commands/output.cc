@@ -31,7 +31,8 @@ std::string DroverCommand(const std::vector<std::string>& words) {
   std::string command;
   for (size_t i = 0; i < words.size(); ++i) {
     const std::string word = words[i].substr(0, words[i].find_last_not_of(".,;:)`") + 1);
-    if (i >= names && (word.starts_with("(") || !IsArgument(word))) break;
+    if (i >= names && words[i - 1] != "--reason" && (word.starts_with("(") || !IsArgument(word)))
+      break;
     command += (i == 0 ? "" : " ") + word;
     if (word != words[i]) break;
   }
@@ -64,7 +65,8 @@ std::vector<std::string> PrintedCommands(const std::string& output) {
          at = line.find("drover ", at + 1)) {
       const std::string command = DroverCommand(SplitWords(line.substr(at)));
       // As in "use drover restart for that", it may only name a command.
-      const bool is_whole = IsArgument(SplitWords(command).back()) || line.ends_with(command);
+      const bool is_whole = absl::StrContains(command, " --reason ") ||
+                            IsArgument(SplitWords(command).back()) || line.ends_with(command);
       if (is_whole && !absl::StrContains(line, command + " …")) add(command);
     }
   }

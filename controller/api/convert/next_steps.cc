@@ -7,6 +7,7 @@
 #include "controller/api/convert/actions.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/route/next_request.h"
 
 namespace drover::api {
 namespace {
@@ -17,25 +18,8 @@ using rollout::Rollout;
 
 // Empty if no command with a goal continues this kind of rollout.
 std::string GoalCommand(const Plan& plan) {
-  const rollout::PlanRequest& request = plan.request;
-  const std::string& cluster = plan.spec.name;
-  if (plan.OfService() || request.KeepsContainers() || request.restored || plan.Reverts())
-    return "";
-  if (plan.undo) return printed::Rollback(cluster);
-  if (request.repair && request.image.empty()) return printed::Repair(cluster);
-  const bool is_upgrade = plan.ChangesVersion() || request.MovesCompanions() || request.repair;
-  std::string command = is_upgrade ? printed::Upgrade(cluster) : printed::Restart(cluster);
-  if (request.from_files) command += " --from-files";
-  if (is_upgrade)
-    command += " --to " + (request.final_version.empty() ? plan.Target() : request.final_version);
-  const std::string& image = request.final_version.empty() ? request.image : request.image_pattern;
-  if (!image.empty()) command += " --image " + ShellWord(image);
-  if (!is_upgrade && !request.members.empty())
-    command += " --members " + ShellWord(Joined(request.members, ","));
-  const size_t nodes = plan.spec.members.size();
-  if (plan.StopsAll() && !request.repair && nodes > 1) command += " --strategy full";
-  if (!plan.downtime_of.empty() || nodes == 1) command += " --accept-downtime";
-  return command;
+  const auto request = RequestToContinue(plan);
+  return request ? CommandFor(*request) : "";
 }
 
 // Whether `drover rollback CLUSTER` means what the action does.
