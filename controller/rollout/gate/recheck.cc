@@ -9,6 +9,7 @@
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
+#include "controller/rollout/gate/repeated_checks.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/match.h"
@@ -83,7 +84,7 @@ void RecheckContainers(Engine& e, const World& world, Rechecked* found) {
   }
   const CheckResult result = CheckRecreated(left, world);
   if (result.verdict == Verdict::kBlock) {
-    found->blocks.push_back({result.evidence, result.remedy + " (a waiver needs a new rollout)"});
+    found->blocks.push_back({result.evidence, result.remedy + HowToWaive(e.plan(), result.id)});
   } else {
     (result.verdict == Verdict::kPass ? found->passes : found->warnings).push_back(result.evidence);
   }

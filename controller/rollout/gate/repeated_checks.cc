@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/planning/windows.h"
@@ -62,7 +61,7 @@ std::string DescribeBlock(const Engine& e, const Check& check,
   const Finding block = BlockOf(problems);
   std::string text = std::string(check.id) + ": " + block.evidence + "; " + block.remedy;
   if (*check.not_waivable != '\0' || e.plan().undo) return text;
-  return text + " (a waiver needs a new rollout, after " + printed::Abort(e.r().id.str()) + ")";
+  return text + HowToWaive(e.plan(), check.id);
 }
 
 std::vector<std::string> FindBlocks(const StopGate& gate, bool only_of_copies) {
@@ -92,6 +91,14 @@ std::vector<std::string> FindBlocks(const StopGate& gate, bool only_of_copies) {
 }
 
 }  // namespace
+
+std::string HowToWaive(const Plan& plan, const std::string& check) {
+  if (plan.request.KeepsContainers() || plan.OfService() || plan.undo)
+    return " (a waiver needs a new plan)";
+  if (plan.request.Waives(check))
+    return " (to waive this too, repeat the command once the rollout has paused)";
+  return " (to add a waiver, repeat the command with it)";
+}
 
 std::string WhyCopiesWouldBeLost(const StopGate& gate) {
   const std::vector<std::string> blocks = FindBlocks(gate, /*only_of_copies=*/true);

@@ -17,6 +17,9 @@ std::string WhyCopiesWouldBeLost(const StopGate& gate);
 // A node is about to stop: records the tasks that run now, for the outcome.
 void RecordInterruptedTasks(Engine& e, const ClusterObservation& cluster);
 
+// Follows the remedy of a check that blocks an open rollout.
+std::string HowToWaive(const Plan& plan, const std::string& check);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_GATE_REPEATED_CHECKS_H_

@@ -152,7 +152,8 @@ class Router {
       return node.is_down && !node.has_failed && !AwaitsRollout(node);
     });
     const bool is_same = IsSame();
-    if (is_same && open_->phase != Phase::kRestoring && (is_ending || stopped.empty()))
+    if (is_same && open_->phase != Phase::kRestoring &&
+        (is_ending || (stopped.empty() && !NeedsNewWaiver())))
       return {.step = RouteStep::kAttach, .text = DescribeOpen()};
     if (open_->plan->request.drain) return *Held();
     const bool is_repair = open_->plan->request.repair;
@@ -209,10 +210,21 @@ class Router {
     return Decide(text + "To go on with that version: " + printed::Upgrade(s_.cluster, newest));
   }
 
+  // A waiver covers the problems that its plan named, so one that has appeared since needs a new
+  // plan too.
+  [[nodiscard]] bool NeedsNewWaiver() const {
+    const bool is_blocked = HasHold(*open_, PauseCause::kFailure) &&
+                            open_->resume_phase == Phase::kRolling &&
+                            std::ranges::none_of(open_->members, [](const MemberState& node) {
+                              return node.failure || node.node.stopped();
+                            });
+    return std::ranges::any_of(goal_.waivers, [&](const Waiver& one) {
+      return is_blocked || !open_->plan->request.Waives(one.check);
+    });
+  }
+
   // Whether the cluster is as the paused rollout expects it. If not, a new plan is safer.
   [[nodiscard]] bool CanResume() const {
-    const Plan& plan = *open_->plan;
-    const auto is_waived = [&plan](const Waiver& one) { return plan.request.Waives(one.check); };
     const auto fits = [this](const NodeSituation& node) {
       if (node.progress == nullptr) return !node.is_down;
       const bool is_done = node.progress->step == MemberStep::kDone;
@@ -223,8 +235,8 @@ class Router {
       return !node.progress->skipped && (node.has_agent || is_done) && is_planned(node.image) &&
              is_planned(node.file_image) && (!node.is_down || AwaitsRollout(node));
     };
-    return open_->phase == Phase::kPaused && !Held() && !s_.lacks_snapshot &&
-           std::ranges::all_of(goal_.waivers, is_waived) && std::ranges::all_of(s_.nodes, fits);
+    return open_->phase == Phase::kPaused && !Held() && !s_.lacks_snapshot && !NeedsNewWaiver() &&
+           std::ranges::all_of(s_.nodes, fits);
   }
 
   [[nodiscard]] Route WithConsent(Route route) const {

@@ -248,5 +248,14 @@ TEST_F(RouteTest, AnUpgradeWhoseSnapshotIsGoneGetsANewPlan) {
   Expect({{Upgrade(), "plan, if confirmed"}});
 }
 
+TEST_F(RouteTest, AWaiverCoversANewProblemOnlyInANewPlan) {
+  plan_->request.waivers = {{"P16", "an import", "alice"}};
+  upgrade_.resume_phase = Phase::kRolling;
+  Pause(PauseCause::kOperator);
+  Expect({{plan_->request, "resume, if confirmed"}});
+  Pause(PauseCause::kFailure);
+  Expect({{plan_->request, "plan, if confirmed"}, {Upgrade(), "resume, if confirmed"}});
+}
+
 }  // namespace
 }  // namespace drover::rollout
