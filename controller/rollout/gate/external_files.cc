@@ -1,6 +1,5 @@
 #include "controller/rollout/gate/external_files.h"
 
-#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/planning/from_files.h"
@@ -91,12 +90,7 @@ void AddUndeployedFiles(const Engine& e, const World& world, std::vector<std::st
         (TagHasMoved(*service) ? "the previous image of that name" : service->container->image));
   }
   if (!any) return;
-  const std::string next = e.r().after_restore == Phase::kPaused ? printed::Resume(e.r().id.str())
-                           : e.plan().undo ? printed::RollbackOf(e.plan().undo->rollout)
-                                           : printed::UpgradeFromFiles(e.plan().spec.name);
-  lines->push_back(
-      "`docker compose up` there would recreate those containers without checks; to continue: " +
-      next);
+  lines->emplace_back("`docker compose up` there would recreate those containers without checks");
 }
 
 }  // namespace drover::rollout

@@ -185,8 +185,7 @@ RuleVerdict FilesCanBeEdited(const StopGate& gate) {
     return verdict::Pause{"the Compose file of " + planned.name + " now names " + image +
                           ", which is not in the plan, so the node was not stopped. To continue, "
                           "set it to " +
-                          planned.to_image +
-                          " and resume. To keep it: " + printed::Abort(e.r().id.str())};
+                          planned.to_image + " again, or give the new image with --image"};
   }
   return verdict::Pass{};
 }

@@ -59,8 +59,7 @@ void PauseWithoutAgent(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
   e.r().resume_phase = Phase::kRolling;
   Pause(e, planned.name + " is down, and the agent of " + planned.host +
-               " has been disconnected for " + FormatDuration(e.rules().join_timeout) +
-               ". Bring the host back, then resume");
+               " has been disconnected for " + FormatDuration(e.rules().join_timeout));
 }
 
 }  // namespace
