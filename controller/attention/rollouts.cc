@@ -222,7 +222,7 @@ void AddStackProblems(const State& state, const pb::Rollout& rollout, Result* re
 void AddUnfinishedRestore(const State& state, const Cluster& cluster, Result* result) {
   const auto& restore = cluster.unfinished_restore;
   if (!restore) return;
-  const rollout::UnfinishedRestoreText text = rollout::TextOf(*restore);
+  const rollout::UnfinishedRestoreText text = rollout::TextOf(*restore, cluster.spec.name);
   if (state.closed.contains(text.subject)) return;
   ItemText shown{text.subject, cluster.spec.name + ": " + text.problem,
                  "rollback " + restore->rollback + " has replaced its data", text.finish,

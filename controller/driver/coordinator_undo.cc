@@ -117,7 +117,7 @@ StatusOr<std::optional<rollout::UnfinishedRestore>> LiveCoordinator::UnfinishedR
   if (!restore || dismissals_ == nullptr) return restore;
   DROVER_ASSIGN_OR_RETURN(const auto dismissed,
                           dismissals_->ListKeys(store::AttentionSet::kClosed));
-  if (dismissed.contains(rollout::TextOf(*restore).subject)) restore.reset();
+  if (dismissed.contains(rollout::TextOf(*restore, cluster).subject)) restore.reset();
   return restore;
 }
 

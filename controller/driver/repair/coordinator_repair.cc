@@ -174,8 +174,9 @@ void AdviseOnDashboards(const rollout::ClusterSpec& spec, const rollout::World& 
 }
 
 // Starting its nodes would not bring the data back.
-void AdviseOnUnfinishedRestore(const rollout::UnfinishedRestore& restore, RepairReport* report) {
-  const rollout::UnfinishedRestoreText text = rollout::TextOf(restore);
+void AdviseOnUnfinishedRestore(const rollout::UnfinishedRestore& restore,
+                               const std::string& cluster, RepairReport* report) {
+  const rollout::UnfinishedRestoreText text = rollout::TextOf(restore, cluster);
   report->Advise({"After rollback " + restore.rollback + ", " + text.problem + ". To finish it:",
                   text.finish});
   report->Advise({"To get the data from before it back:", text.revert});
@@ -229,7 +230,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   DROVER_ASSIGN_OR_RETURN(const auto restore, UnfinishedRestoreOf(request.cluster));
   const bool is_restoring = !open.empty() && open.front().phase != rollout::Phase::kPaused;
   if (restore && !is_restoring && !request.restored && request.members.empty()) {
-    AdviseOnUnfinishedRestore(*restore, &report);
+    AdviseOnUnfinishedRestore(*restore, request.cluster, &report);
     return report;
   }
   DROVER_ASSIGN_OR_RETURN(const auto history, LoadHistory(store_, request.cluster));

@@ -9,7 +9,7 @@ namespace {
 Finding RunP52(const CheckInput& in) {
   const auto& restore = in.world.unfinished_restore;
   if (!restore) return Pass("no rollback has left the cluster without its data");
-  const UnfinishedRestoreText text = TextOf(*restore);
+  const UnfinishedRestoreText text = TextOf(*restore, in.spec.name);
   const std::string dismissal =
       "; if you have restored the data yourself, or do not need it: drover dismiss " + text.subject;
   return Block("after rollback " + restore->rollback + ", " + text.problem,

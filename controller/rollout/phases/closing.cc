@@ -118,7 +118,7 @@ std::vector<StackProblem> ProblemsLeft(const Rollout& rollout) {
   return {
       {"the rollback has replaced data and is not finished, so indexes may be missing. To "
        "finish it: " +
-       printed::RollbackOf(rollout.plan->undo->rollout) +
+       printed::Rollback(rollout.plan->spec.name) +
        "; to get the retained data back: " + printed::Revert(rollout.id.str())}};
 }
 

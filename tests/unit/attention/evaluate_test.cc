@@ -410,12 +410,12 @@ TEST_F(AttentionTest, AnEmptiedClusterIsCriticalAlthoughItIsGreen) {
   logs_.unfinished_restore = {.rollback = "r1", .upgrade = "u1"};
   EXPECT_EQ(Kinds(), "rollout_problem!");
   EXPECT_EQ(First().summary(), "logs: the cluster is empty: the snapshot is not restored");
-  EXPECT_EQ(First().command(), "drover rollout resume r1");
+  EXPECT_EQ(First().command(), "drover rollback logs");
   EXPECT_FALSE(First().dismissible());
   SetRollout("ABORTED", "ended_at {seconds: 1000} problems {text: 'indexes may be missing'}");
   logs_.unfinished_restore = {.rollback = "r1", .upgrade = "u1", .has_ended = true};
   EXPECT_EQ(Kinds(), "rollout_problem!");
-  EXPECT_EQ(First().command(), "drover rollout rollback u1");
+  EXPECT_EQ(First().command(), "drover rollback logs");
   DismissFirst();
   EXPECT_EQ(Kinds(), "");
 }

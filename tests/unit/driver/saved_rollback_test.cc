@@ -388,7 +388,7 @@ TEST_F(SavedRollbackTest, ARepairOfAnEmptiedClusterNamesTheRollbackAndTheRevert)
     for (const auto& one : report.value_or(RepairReport()).advice) list.push_back(one.command);
     return list;
   };
-  EXPECT_THAT(commands(), ::testing::ElementsAre("drover rollout rollback 7f3c9a1e",
+  EXPECT_THAT(commands(), ::testing::ElementsAre("drover rollback search-prod",
                                                  "drover rollout revert b0b0b0b0"));
   OneDismissal dismissal;
   coordinator_->SetDismissals(&dismissal);

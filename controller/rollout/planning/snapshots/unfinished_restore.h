@@ -18,13 +18,12 @@ struct UnfinishedRestoreText {
   std::string subject;
 };
 
-inline UnfinishedRestoreText TextOf(const UnfinishedRestore& restore) {
+inline UnfinishedRestoreText TextOf(const UnfinishedRestore& restore, const std::string& cluster) {
   UnfinishedRestoreText text;
   text.problem = restore.has_some_data
                      ? "the cluster lacks data: the snapshot is not fully restored"
                      : "the cluster is empty: the snapshot is not restored";
-  text.finish =
-      restore.has_ended ? printed::RollbackOf(restore.upgrade) : printed::Resume(restore.rollback);
+  text.finish = printed::Rollback(cluster);
   text.revert = printed::Revert(restore.rollback);
   text.choices = "to finish the rollback: " + text.finish +
                  "; to get the data from before it back: " + text.revert;

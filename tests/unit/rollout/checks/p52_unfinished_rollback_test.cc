@@ -14,7 +14,7 @@ TEST(P52Test, AnEmptiedClusterIsNotUpgradedNorCalledUpToDate) {
   world.unfinished_restore = {.rollback = "b0b0b0b0", .upgrade = "7f3c9a1e", .has_ended = true};
   const CheckResult result = testing::RunOne("P52", world);
   testing::ExpectBlocks(result, "the cluster is empty: the snapshot is not restored");
-  EXPECT_THAT(result.remedy, AllOf(HasSubstr("drover rollout rollback 7f3c9a1e"),
+  EXPECT_THAT(result.remedy, AllOf(HasSubstr("drover rollback search-prod"),
                                    HasSubstr("drover rollout revert b0b0b0b0"),
                                    HasSubstr("drover dismiss rollout b0b0b0b0 stack")));
   EXPECT_FALSE(MakeEmptyPlan(PlanId("1"), testing::UpgradeRequest(), testing::HealthySpec(), world)
