@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "controller/api/campaigns/campaign_view.h"
 #include "controller/api/convert/convert.h"
+#include "controller/api/rollouts/current_steps.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/targets.h"
 #include "controller/jobs/controllers.h"
@@ -178,6 +179,8 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
     cluster->unfinished_restore.reset();
   }
   cluster->rollouts.clear();
+  cluster->instead_of_repair.Clear();
+  cluster->has_changing_steps = std::ranges::any_of(rollouts, HasChangingSteps);
   for (rollout::Rollout& rollout : rollouts) {
     pb::Rollout view;
     // Nothing has come after the newest one.
@@ -186,6 +189,7 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
     if (!IsRunningRollout(rollout) && start != rollouts.front().id.str())
       history = driver::LoadHistory(*parts_.rollouts, name, start);
     ToProto(rollout, parts_.clock->Now(), &view, history.ok() ? &*history : nullptr);
+    UpdateNextSteps(parts_, rollout, &view, &cluster->instead_of_repair);
     view.clear_checks();
     cluster->rollouts.push_back(view);  // a copy does not keep the memory of the checks
   }
@@ -372,7 +376,8 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   }
   if (!is_current() && (!ReadClusters().ok() || !is_current())) return;
   attention::Cluster& known = state_.clusters.at(cluster.spec.name);
-  if (changed && !ReadRollouts(cluster.spec.name, &known).ok()) return;
+  if ((changed || known.has_changing_steps) && !ReadRollouts(cluster.spec.name, &known).ok())
+    return;
   known.file_downgrade = downgrade;
   known.sample = attention::NextSample(known, seen, parts_.clock->Now());
   known.dashboards_faults = rollout::FindDashboardsFaults(cluster.spec, world);

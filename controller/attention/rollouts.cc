@@ -307,18 +307,8 @@ void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text)
            std::ranges::count(cluster.spec.members, host.name, &rollout::MemberSpec::host) > 0;
   };
   if (std::ranges::any_of(state.hosts, is_gone)) text->command.clear();
-  if (cluster.rollouts.empty() || text->command.empty()) return;
-  const pb::Rollout& last = cluster.rollouts.front();
-  const auto has_failed = [](const pb::MemberProgress& node) {
-    return node.failure().blames_container();
-  };
-  const auto is_stopped = [](const AilingNode& node) { return node.health.verdict() == "stopped"; };
-  const bool has_failure = std::ranges::any_of(last.members(), has_failed) &&
-                           last.state() != pb::ROLLOUT_STATE_SUCCEEDED &&
-                           !last.returned_to_service();
-  const bool was_stopped =
-      cluster.sample && std::ranges::any_of(cluster.sample->ailing, is_stopped);
-  if (has_failure || (!last.has_ended_at() && !was_stopped)) text->next_steps = last.next_steps();
+  const bool is_open = !cluster.rollouts.empty() && !cluster.rollouts.front().has_ended_at();
+  text->next_steps = is_open ? cluster.rollouts.front().next_steps() : cluster.instead_of_repair;
 }
 
 void AddRolloutItems(const State& state, Result* result) {

@@ -58,6 +58,9 @@ struct Cluster {
   std::optional<Sample> sample;
   // The newest rollout first, then any older one that is still open.
   std::vector<pb::Rollout> rollouts;
+  // What the route advises for nodes that do not serve, if it would refuse a repair.
+  google::protobuf::RepeatedPtrField<pb::Action> instead_of_repair;
+  bool has_changing_steps = false;  // so each health check reads its rollouts again
   // Not while a rollback or a revert runs.
   std::optional<rollout::UnfinishedRestore> unfinished_restore;
   bool is_request_refused = false;          // the newest rollout waits to send it again

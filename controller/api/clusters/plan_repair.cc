@@ -55,7 +55,9 @@ rollout::Advice AdviceFor(const pb::Action& step) {
                             : purpose == pb::ACTION_PURPOSE_REVERT  ? "To undo the rollback"
                             : purpose == pb::ACTION_PURPOSE_ABORT   ? "To end it here"
                             : purpose == pb::ACTION_PURPOSE_WATCH   ? "To follow it"
-                                                                    : "To go on";
+                            : purpose == pb::ACTION_PURPOSE_UNSPECIFIED
+                                ? step.text().substr(0, (step.text() + " ").find(". "))
+                                : "To go on";
   return {label + (step.has_cost() ? " (it " + step.cost() + "):" : ":"), step.command()};
 }
 

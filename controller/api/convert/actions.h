@@ -16,11 +16,6 @@ namespace drover::api {
 std::vector<drover::control::v1::Action> ActionsOf(
     const rollout::Rollout& rollout, const rollout::UpgradeHistory* history = nullptr);
 
-// Rollout.next_steps, from its `actions`.
-std::vector<drover::control::v1::Action> NextSteps(
-    const rollout::Rollout& rollout, const rollout::UpgradeHistory* history,
-    const std::vector<drover::control::v1::Action>& actions);
-
 // For a shell: "drover rollout resume 7f3c9a1e   # tries os-2 again, after your fix".
 std::string CommandLine(const drover::control::v1::Action& action);
 

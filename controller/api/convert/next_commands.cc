@@ -3,6 +3,7 @@
 #include <cctype>
 
 #include "controller/api/convert/actions.h"
+#include "controller/api/convert/next_steps.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/holds.h"
 
@@ -104,7 +105,7 @@ void PossibleNow(const Rollout& rollout, const rollout::UpgradeHistory* history,
   }
   const std::vector<pb::Action> actions = ActionsOf(rollout, history);
   for (const pb::Action& action : actions) AddAction(action, out);
-  for (const pb::Action& step : NextSteps(rollout, history, actions)) *out->add_next_steps() = step;
+  *out->mutable_next_steps() = NextSteps(rollout, history, actions);
 }
 
 }  // namespace drover::api

@@ -1,98 +1,211 @@
-// Chooses from a rollout's actions one command that continues and one that rolls back.
-// Declared in actions.h.
-#include <optional>
+#include "controller/api/convert/next_steps.h"
 
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "common/base/local_state.h"
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/api/convert/actions.h"
+#include "controller/api/convert/costs.h"
 #include "controller/rollout/holds.h"
-#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/route/next_request.h"
+#include "controller/rollout/route/route.h"
 
 namespace drover::api {
 namespace {
 
 namespace pb = drover::control::v1;
+using rollout::NodeSituation;
 using rollout::Plan;
+using rollout::PlanRequest;
 using rollout::Rollout;
+using rollout::RouteStep;
+using rollout::Situation;
 
-// Empty if no command with a goal continues this kind of rollout.
-std::string GoalCommand(const Plan& plan) {
-  const auto request = RequestToContinue(plan);
-  return request ? CommandFor(*request) : "";
+struct Candidate {
+  pb::Action action;
+  std::optional<PlanRequest> request = std::nullopt;  // if its command asks for a route
+};
+
+Candidate Asking(const PlanRequest& request, pb::ActionPurpose purpose, const std::string& text,
+                 const std::string& cost = "") {
+  return {MakeAction(purpose, text, CommandFor(request), cost), request};
 }
 
-// Whether `drover rollback CLUSTER` means what the action does.
-bool IsOfLastUpgrade(const pb::Action& action, const Rollout& rollout,
-                     const rollout::UpgradeHistory* history) {
+// By the cluster's name, if that means the same upgrade.
+Candidate StepBack(pb::Action action, const Rollout& rollout,
+                   const rollout::UpgradeHistory* history) {
   const Rollout* last = history == nullptr ? &rollout : history->LastUpgrade();
-  return last != nullptr && action.command() == printed::RollbackOf(last->id.str());
+  if (last == nullptr || action.command() != printed::RollbackOf(last->id.str())) return {action};
+  PlanRequest request = rollout::RollbackRequest(rollout.plan->spec.name);
+  if (rollout.plan->undo) request.waivers = rollout.plan->request.waivers;
+  action.set_command(CommandFor(request));
+  return {action, request};
 }
 
-std::optional<pb::Action> WayOn(const pb::Action& action, const Rollout& rollout) {
-  const std::string goal = GoalCommand(*rollout.plan);
+std::optional<Candidate> StepOn(const pb::Action& action, const Rollout& rollout) {
+  const std::optional<PlanRequest> request = RequestToContinue(*rollout.plan);
   switch (action.purpose()) {
     case pb::ACTION_PURPOSE_CONTINUE:
-      if (goal.empty() || action.kind() != pb::ACTION_KIND_RESUME || AwaitsApproval(rollout))
-        return action;
-      return MakeAction(action.purpose(), "Continues it.", goal, action.cost());
+      // The approval follows it.
+      if (action.kind() == pb::ACTION_KIND_RESUME &&
+          PauseCauseOf(rollout) == rollout::PauseCause::kRule)
+        return std::nullopt;
+      if (!request || action.kind() != pb::ACTION_KIND_RESUME || AwaitsApproval(rollout))
+        return {{action}};
+      return Asking(*request, action.purpose(), "Continues it.", action.cost());
     case pb::ACTION_PURPOSE_RETRY:
     case pb::ACTION_PURPOSE_UPGRADE_REMAINING:
     case pb::ACTION_PURPOSE_PLAN_AGAIN: {
-      if (goal.empty()) return action;
+      // No route passes these holds.
+      if (!request || AwaitsApproval(rollout) || HasHold(rollout, rollout::PauseCause::kCampaign))
+        return {{action}};
       if (!HasFailedOnNode(rollout) || rollout.plan->undo || !rollout.plan->ChangesImages() ||
           rollout.plan->request.from_files)
-        return MakeAction(action.purpose(), "Goes on.", goal, action.cost());
+        return Asking(*request, action.purpose(), "Goes on.", action.cost());
       const std::string cost = action.purpose() == pb::ACTION_PURPOSE_RETRY && action.has_cost()
                                    ? action.cost()
                                    : "fails again unless the cause is fixed";
-      return MakeAction(pb::ACTION_PURPOSE_RETRY, "Tries again.", goal,
-                        cost + "; it also takes a fixed image or a newer patch");
+      return Asking(*request, pb::ACTION_PURPOSE_RETRY, "Tries again.",
+                    cost + "; it also takes a fixed image or a newer patch");
     }
+    case pb::ACTION_PURPOSE_DIAGNOSE:
+      return {{action, rollout::RepairRequest(rollout.plan->spec.name)}};
     case pb::ACTION_PURPOSE_APPROVE:
     case pb::ACTION_PURPOSE_END_MAINTENANCE:
-    case pb::ACTION_PURPOSE_DIAGNOSE:
     case pb::ACTION_PURPOSE_WATCH:
-      return action;
+      return {{action}};
     default:
       return std::nullopt;
   }
 }
 
-}  // namespace
-
-std::vector<pb::Action> NextSteps(const Rollout& rollout, const rollout::UpgradeHistory* history,
-                                  const std::vector<pb::Action>& actions) {
+std::vector<Candidate> CandidatesOf(const Rollout& rollout, const rollout::UpgradeHistory* history,
+                                    const std::vector<pb::Action>& actions) {
   const Plan& plan = *rollout.plan;
-  const std::string roll_back = printed::Rollback(plan.spec.name);
   const bool is_rollback = plan.undo && !plan.Reverts();
-  std::optional<pb::Action> on, back, abort;
+  std::optional<Candidate> on, back, abort;
   bool is_back_first = false;
-  for (pb::Action action : actions) {
+  for (const pb::Action& action : actions) {
     if (action.purpose() == pb::ACTION_PURPOSE_ROLL_BACK) {
-      if (IsOfLastUpgrade(action, rollout, history)) action.set_command(roll_back);
-      std::optional<pb::Action>& step = is_rollback ? on : back;
-      if (!step) step = action;
+      std::optional<Candidate>& step = is_rollback ? on : back;
+      if (!step) step = StepBack(action, rollout, history);
       is_back_first = is_back_first || (!on && !is_rollback);
     } else if (action.purpose() == pb::ACTION_PURPOSE_REVERT) {
-      back = action;
+      back = Candidate{action};
     } else if (action.purpose() == pb::ACTION_PURPOSE_ABORT) {
-      abort = action;
+      abort = Candidate{action};
     } else if (!on) {
-      on = WayOn(action, rollout);
+      on = StepOn(action, rollout);
     }
   }
   if (!back && abort && rollout.phase == rollout::Phase::kPaused) {
-    const bool is_all = plan.ChangesVersion() && !plan.undo && !plan.OfService() &&
-                        !plan.request.repair && !NewImageRan(rollout);
-    back = is_all ? MakeAction(pb::ACTION_PURPOSE_ROLL_BACK, "Goes back.", roll_back,
-                               "ends the upgrade on " + plan.from_version + ", and loses nothing")
-                  : abort;
+    back = NeedsOnlyAbort(rollout) && !plan.OfService() && !plan.request.repair
+               ? Asking(rollout::RollbackRequest(plan.spec.name), pb::ACTION_PURPOSE_ROLL_BACK,
+                        "Goes back.",
+                        CostOfRollback(rollout, rollout::RollbackMethod::kNothingToReplace))
+               : abort;
   }
-  std::vector<pb::Action> steps;
+  std::vector<Candidate> steps;
   if (on) steps.push_back(*on);
   if (back) steps.insert(is_back_first ? steps.begin() : steps.end(), *back);
   return steps;
+}
+
+class Adviser {
+ public:
+  explicit Adviser(const Situation& now) : now_(now) {}
+
+  // Without `may_refer`, it does not pass on to the steps of another rollout.
+  void AddStepsOf(const Rollout& rollout, bool may_refer) {
+    std::vector<Candidate> candidates =
+        CandidatesOf(rollout, now_.history, ActionsOf(rollout, now_.history));
+    if (NeedsRepairFirst(rollout)) {
+      Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To start the nodes.",
+                     printed::Repair(now_.cluster),
+                     now_.open == nullptr ? "" : "ends the paused rollout"));
+      std::erase_if(candidates, [](const Candidate& one) {
+        return one.action.purpose() != pb::ACTION_PURPOSE_ROLL_BACK;
+      });
+    }
+    for (const Candidate& one : candidates) {
+      if (!one.request) {
+        Add(one.action);
+        continue;
+      }
+      const rollout::Route route = FindRoute(now_, *one.request, "");
+      if (route.step == RouteStep::kDecision) {
+        AddChoices(route, *one.request, may_refer);
+      } else if (route.step != RouteStep::kNone) {
+        Add(one.action);
+      }
+    }
+  }
+
+  void AddChoices(const rollout::Route& decision, PlanRequest request, bool may_refer) {
+    if (!decision.lost_host.empty()) AddHostSteps(decision.lost_host);
+    if (!decision.newer_version.empty()) {
+      request.to_version = decision.newer_version;
+      request.image.clear();
+      Add(MakeAction(pb::ACTION_PURPOSE_UPGRADE_REMAINING,
+                     "Goes on with the newest version that a node has run.", CommandFor(request)));
+    }
+    const Rollout* other = now_.history->Find(decision.choices_of);
+    if (other != nullptr && may_refer) AddStepsOf(*other, /*may_refer=*/false);
+  }
+
+  ActionList Take() { return std::move(steps_); }
+
+ private:
+  void Add(const pb::Action& step) {
+    if (std::ranges::count(steps_, step.command(), &pb::Action::command) == 0) *steps_.Add() = step;
+  }
+
+  // Search comes back sooner that way than by another attempt at the rollout.
+  [[nodiscard]] bool NeedsRepairFirst(const Rollout& rollout) const {
+    return !rollout.plan->undo && !rollout.plan->request.repair && now_.half_replaced == nullptr &&
+           std::ranges::any_of(now_.nodes, &NodeSituation::is_down) &&
+           FindRoute(now_, rollout::RepairRequest(now_.cluster), "").step == RouteStep::kRepair;
+  }
+
+  void AddHostSteps(const std::string& host) {
+    const bool is_enrolled = std::ranges::any_of(now_.nodes, [&host](const NodeSituation& node) {
+      return node.member.host == host && node.is_enrolled;
+    });
+    if (is_enrolled)
+      Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To see whether " + host + " is back.",
+                     "drover host show " + ShellWord(host)));
+    if (now_.nodes.size() == 1 || host == kLocalHost) return;
+    Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "If " + host + " is gone for good.",
+                   is_enrolled ? printed::RevokeHost(host) : printed::UpdateCluster(now_.cluster)));
+  }
+
+  const Situation& now_;
+  ActionList steps_;
+};
+
+}  // namespace
+
+ActionList NextSteps(const Rollout& rollout, const rollout::UpgradeHistory* history,
+                     const std::vector<pb::Action>& actions) {
+  ActionList steps;
+  for (const Candidate& one : CandidatesOf(rollout, history, actions)) *steps.Add() = one.action;
+  return steps;
+}
+
+ActionList NextSteps(const Rollout& rollout, const Situation& now) {
+  Adviser adviser(now);
+  adviser.AddStepsOf(rollout, /*may_refer=*/true);
+  return adviser.Take();
+}
+
+ActionList StepsInsteadOfRepair(const Situation& now) {
+  const PlanRequest repair = rollout::RepairRequest(now.cluster);
+  Adviser adviser(now);
+  adviser.AddChoices(FindRoute(now, repair, ""), repair, /*may_refer=*/true);
+  return adviser.Take();
 }
 
 }  // namespace drover::api

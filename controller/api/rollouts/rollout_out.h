@@ -5,6 +5,7 @@
 #include <string>
 
 #include "controller/api/convert/convert.h"
+#include "controller/api/rollouts/current_steps.h"
 #include "controller/api/server/authorize.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/jobs/parts.h"
@@ -33,6 +34,7 @@ inline void ShowWithHistory(const jobs::Parts& parts, const Caller& caller,
   const auto history = driver::LoadHistory(*parts.rollouts, rollout.plan->spec.name,
                                            driver::HistoryStartOf(rollout));
   ShowTo(caller, rollout, parts.clock->Now(), out, history.ok() ? &*history : nullptr);
+  UpdateNextSteps(parts, rollout, out);
 }
 
 // None if `id` is empty.

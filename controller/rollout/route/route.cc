@@ -11,6 +11,7 @@
 #include "controller/rollout/control.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/route/descriptions.h"
+#include "controller/rollout/route/next_request.h"
 #include "controller/rollout/route/same_goal.h"
 #include "controller/rollout/route/situation.h"
 
@@ -182,9 +183,16 @@ class Router {
     const Nodes gone = Where(std::not_fn(&NodeSituation::has_agent));
     if (gone.empty()) return std::nullopt;
     const std::string& host = gone.front()->member.host;
-    return Decide("The agent of host " + host + " is not connected. Decide whether the host " +
-                  "comes back. If it does, start it and drover-agent. Otherwise, " +
-                  printed::HowToRetire(s_.cluster, host));
+    Route route = Decide(
+        gone.front()->is_enrolled
+            ? "The agent of host " + host +
+                  " is not connected. Decide whether the host comes back. If it does, start it and "
+                  "drover-agent. If it is gone for good, " +
+                  printed::HowToRetire(s_.cluster, host)
+            : "Host " + host + " is not enrolled. If it is gone for good, remove its nodes with " +
+                  printed::UpdateCluster(s_.cluster));
+    route.lost_host = host;
+    return route;
   }
 
   [[nodiscard]] std::optional<Route> ChoiceOfData(const Nodes& down) const {
@@ -207,7 +215,12 @@ class Router {
     if (s_.RollbackReplacesData() && s_.upgrade->plan->from_version == goal_.to_version)
       return Decide(text + "Only a rollback leads back.", s_.upgrade->id.str());
     if (newer.size() == s_.nodes.size() && down.empty()) return std::nullopt;  // for P8
-    return Decide(text + "To go on with that version: " + printed::Upgrade(s_.cluster, newest));
+    PlanRequest instead = goal_;
+    instead.to_version = newest;
+    instead.image.clear();
+    Route route = Decide(text + "To go on with that version: " + CommandFor(instead));
+    route.newer_version = newest;
+    return route;
   }
 
   // A waiver covers the problems that its plan named, so one that has appeared since needs a new

@@ -35,6 +35,8 @@ struct Route {
   bool adopt = false;
   std::vector<std::string> members = {};
   std::string choices_of = {};  // a rollout whose next steps are the choices of a decision
+  // What another decision is about: a host without an agent, or data that is newer than the target.
+  std::string lost_host = {}, newer_version = {};
 };
 
 // `goal` is an upgrade, a restart, a repair, or a rollback of the last upgrade. `by` asks for it.

@@ -28,6 +28,7 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
   const std::string name = match.expected_name.empty() ? match.Name() : match.expected_name;
   NodeSituation node{*match.spec, DisplayName(spec, name, match.spec->host, match.spec->service)};
   node.has_agent = match.host != nullptr && match.host->connected;
+  node.is_enrolled = match.host != nullptr && match.host->known;
   if (match.node != nullptr) node.version = ParseVersion(match.node->version);
   if (match.service == nullptr) return node;
   ServiceView service = *match.service;
@@ -97,6 +98,25 @@ std::optional<RollbackMethod> MethodOfRollback(const Situation& situation, const
   return choice.ok() ? std::optional(choice->method) : std::nullopt;
 }
 
+Situation DescribeCluster(const UpgradeHistory& history, const ClusterSpec& spec,
+                          const World& world) {
+  Situation situation{.cluster = spec.name, .history = &history};
+  for (const Rollout& one : history.rollouts()) {
+    if (!HasEnded(one.phase)) situation.open = &one;
+  }
+  if (const Rollout* last = history.LastUpgrade();
+      last != nullptr && history.UndoneBy(last->id.str()) == nullptr)
+    situation.upgrade = last;
+  situation.half_replaced = FindHalfReplaced(history);
+  situation.emptied = world.unfinished_restore;
+  situation.answers = world.cluster_error.empty();
+  for (const Match& match : MatchMembers(spec, world)) {
+    situation.nodes.push_back(DescribeNode(match, spec, world, situation));
+    if (situation.open != nullptr) AddProgress(*situation.open, &situation.nodes.back());
+  }
+  return situation;
+}
+
 }  // namespace
 
 std::optional<Version> Situation::Oldest() const {
@@ -128,20 +148,7 @@ bool Situation::UpgradeFailedOn(const NodeSituation& node) const {
 
 Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
                         const World& world) {
-  Situation situation{.cluster = spec.name, .history = &history};
-  for (const Rollout& one : history.rollouts()) {
-    if (!HasEnded(one.phase)) situation.open = &one;
-  }
-  if (const Rollout* last = history.LastUpgrade();
-      last != nullptr && history.UndoneBy(last->id.str()) == nullptr)
-    situation.upgrade = last;
-  situation.half_replaced = FindHalfReplaced(history);
-  situation.emptied = world.unfinished_restore;
-  situation.answers = world.cluster_error.empty();
-  for (const Match& match : MatchMembers(spec, world)) {
-    situation.nodes.push_back(DescribeNode(match, spec, world, situation));
-    if (situation.open != nullptr) AddProgress(*situation.open, &situation.nodes.back());
-  }
+  Situation situation = DescribeCluster(history, spec, world);
   const std::optional<SnapshotView>& newest = world.adoptable;
   if (newest && newest->origin && IsUnfinishedUpgrade(*newest, situation))
     situation.first_snapshot = newest->origin;
@@ -151,6 +158,32 @@ Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
                                (!newest || newest->name != open->SnapshotName());
   }
   situation.rollback = MethodOfRollback(situation, &world);
+  return situation;
+}
+
+Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& spec,
+                            std::vector<HostView> hosts, Time now) {
+  World world;
+  world.at = now;
+  world.cluster_error = "the cluster was not asked";
+  for (const HostView& host : hosts) {
+    for (const ProjectView& project : host.projects)
+      world.projects[{host.name, project.name}] = project;
+  }
+  world.hosts = std::move(hosts);
+  Situation situation = DescribeCluster(history, spec, world);
+  situation.answers = 2 * std::ranges::count(situation.nodes, true, &NodeSituation::is_down) <
+                      std::ssize(situation.nodes);
+  situation.rollback = MethodOfRollback(situation, nullptr);
+  if (history.rollouts().empty()) return situation;
+  const Rollout& newest = history.rollouts().front();
+  // Before a later rollout, the owner may have accepted the loss.
+  if (newest.plan->undo) situation.emptied = history.FindUnfinishedRestore();
+  // A vendor's tag is no version, and a node that has failed may not have opened its data.
+  if (ReleaseOf(*newest.plan) != ParseVersion(newest.plan->Target())) return situation;
+  for (NodeSituation& node : situation.nodes) {
+    if (!node.version && !node.has_failed) node.version = VersionOfTag(node.image);
+  }
   return situation;
 }
 

@@ -13,9 +13,9 @@ namespace drover::rollout {
 struct NodeSituation {
   MemberSpec member;
   std::string name = {};
-  bool has_agent = false;
-  bool is_down = false;     // also between two crashes
-  bool has_failed = false;  // it is down, and nobody has stopped it
+  bool has_agent = false, is_enrolled = true;  // of its host
+  bool is_down = false;                        // also between two crashes
+  bool has_failed = false;                     // it is down, and nobody has stopped it
   bool may_rejoin = false;  // it is down with older data than others, which accept its version
   bool is_stuck = false;    // it runs but does not serve, and a restart may cure that
   std::string state = {};   // follows its name: "is stopped"
@@ -55,6 +55,11 @@ struct Situation {
 
 // `world` was observed as for a repair, and with the newest snapshot.
 Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec, const World& world);
+
+// From the agents' last reports alone, for advice: nobody is asked, so tags stand for versions, and
+// the cluster counts as answering while most nodes run.
+Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& spec,
+                            std::vector<HostView> hosts, Time now);
 
 }  // namespace drover::rollout
 

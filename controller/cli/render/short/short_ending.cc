@@ -192,8 +192,8 @@ std::string LabelOfAction(const v1::Action& action, const v1::Rollout& rollout) 
   // That would be the log of the old container, which runs again.
   if (purpose == v1::ACTION_PURPOSE_READ_LOG && rollout.returned_to_service()) return "";
   if (kLabels.contains(purpose)) return kLabels.at(purpose);
-  // A controller of another version has to explain its action itself.
-  return Sanitize(action.text().substr(0, action.text().find_last_not_of('.') + 1));
+  // The first sentence of any other action is its label.
+  return Sanitize(action.text().substr(0, (action.text() + " ").find(". ")));
 }
 
 std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& path) {
