@@ -10,6 +10,7 @@
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/repair.h"
 #include "controller/cli/local/calls.h"
+#include "controller/cli/local/planning.h"
 #include "controller/cli/render/short/short_ending.h"
 #include "controller/cli/render/text.h"
 #include "controller/cli/watch/watch.h"
@@ -102,12 +103,14 @@ class RouteFollower {
     return Exit::kOk;
   }
 
-  // A script gets what it got before there were routes.
+  // Scripts rely on these exit codes.
   Exit WithoutConsent() {
     if (IsRollback() || command_.request.repair()) return command_.plan(nullptr, is_first_);
     if (route_.step() == v1::ROUTE_STEP_PAUSE) return Attach();
     const bool shows_pause = session_.local() != nullptr && route_.step() == v1::ROUTE_STEP_RESUME;
-    const Exit exit = shows_pause ? command_.plan(nullptr, is_first_) : Exit::kRefused;
+    const Exit exit =
+        shows_pause ? local::Attach(session_, args_, /*is_on_route=*/true).value_or(Exit::kRefused)
+                    : Exit::kRefused;
     if (!shows_pause) SayText();
     session_.Fail(std::string("refused: nothing was changed, because this needs ") +
                   (route_.needs_person() ? "an answer in a terminal. To override that pause:"

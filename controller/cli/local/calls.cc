@@ -50,12 +50,10 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
       Ask(connection.rollouts(), &v1::RolloutService::Stub::ListRollouts, open_rollouts));
   std::vector<OpenWork> work;
   for (const v1::Campaign& one : campaigns.campaigns()) {
-    work.push_back({one.id(), one.cluster(), one.kind(), one.to_version(), true, one.from_files()});
+    work.push_back({one.id(), one.cluster(), one.kind(), one.to_version(), true});
   }
   for (const v1::Rollout& one : rollouts.rollouts()) {
-    work.push_back(
-        {one.id(), one.cluster(), one.kind(), one.to_version(), false, one.has_changed()});
-    work.back().from_version = one.from_version();
+    work.push_back({one.id(), one.cluster(), one.kind(), one.to_version()});
     work.back().is_repair = one.repair();
     work.back().is_backup = one.backup_only();
     work.back().is_restore = one.restores_backup();
@@ -64,10 +62,7 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
         one.pause_cause() == v1::PAUSE_CAUSE_FAILURE && one.holds_size() <= 1;
     for (const v1::MemberProgress& member :
          one.members().empty() ? one.companions() : one.members()) {
-      work.back().nodes.insert(member.member().name());
       work.back().images.insert(member.to_image());
-      if (member.from_image() != member.to_image())
-        work.back().image_changes[member.from_image()] = member.to_image();
     }
   }
   return work;

@@ -43,12 +43,8 @@ struct OpenWork {
   v1::RolloutKind kind = v1::ROLLOUT_KIND_UNSPECIFIED;
   std::string to_version;
   bool is_campaign = false;
-  bool from_files = false;
-  // Of a rollout: its nodes' names and target images.
-  std::set<std::string> nodes = {}, images = {};
-  std::string from_version = {};  // of a rollout
+  std::set<std::string> images = {};  // the target images of a rollout
   bool is_repair = false;
-  std::map<std::string, std::string> image_changes = {};  // of its nodes: old image → another
   std::optional<uint64_t> paused_at = {};  // the last event of a rollout that is paused
   bool paused_by_failure = false;          // and by nothing else
   bool is_backup = false, is_restore = false;

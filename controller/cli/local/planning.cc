@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/facts.h"
@@ -48,25 +47,12 @@ std::vector<std::string> OtherServices(const v1::Host& host, const v1::Plan& pla
   return names;
 }
 
-// "4.12.1" of "repository:v4.12.1-s3".
-std::string NumbersOfTag(const std::string& image) {
-  const std::string name = image.substr(0, image.find('@'));
-  const size_t begin = name.find_first_of("0123456789", name.rfind(':'));
-  if (begin == std::string::npos) return "";
-  return name.substr(begin, name.find_first_not_of("0123456789.", begin) - begin);
-}
-
-bool FitsTarget(const std::string& to, const std::string& from, const std::string& version) {
-  if (!IsVersionRange(to)) return version == to;
-  return to == "latest" ||
-         version.starts_with((to == "patch" ? from.substr(0, from.rfind('.')) : to) + ".");
-}
-
-// A range was resolved when the rollout began, and a vendor's tag is not its version.
-bool FitsNewTag(const std::string& to, const OpenWork& open) {
-  return std::ranges::any_of(open.image_changes, [&to](const auto& change) {
-    return FitsTarget(to, NumbersOfTag(change.first), NumbersOfTag(change.second));
-  });
+// A backup has no route, and neither has a campaign between two of its hops.
+bool RepeatsWorkWithoutRoute(const OpenWork& open, const PlanArgs& args) {
+  if (open.is_backup || args.backup_only) return open.is_backup == args.backup_only;
+  return open.is_campaign && open.kind == args.kind &&
+         (args.to.empty() || args.to == "latest" ||
+          (open.to_version + ".").starts_with(args.to + "."));
 }
 
 // The user may have detached, and the rollout has finished since.
@@ -95,25 +81,6 @@ std::optional<Exit> ReportFinishedUpgrade(Session& session, const PlanArgs& args
 
 }  // namespace
 
-bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files) {
-  if (open.is_backup != args.backup_only) return false;
-  // From the files, an upgrade to the running version is a restart.
-  // So is one to another image of that version.
-  const bool new_image =
-      open.kind == v1::ROLLOUT_KIND_RESTART && args.kind != open.kind &&
-      ((!args.to.empty() && FitsNewTag(args.to, open)) || open.images.contains(args.image));
-  if (open.from_files != from_files || (!from_files && !new_image && open.kind != args.kind))
-    return false;
-  if (!args.to.empty() && !open.to_version.empty() &&
-      !FitsTarget(args.to, open.from_version, open.to_version) && !FitsNewTag(args.to, open))
-    return false;
-  if (open.is_campaign) return true;
-  const std::string image = FillVersion(args.image, open.to_version);
-  return (image.empty() || open.images.contains(image)) &&
-         std::ranges::all_of(args.members,
-                             [&open](const auto& name) { return open.nodes.contains(name); });
-}
-
 PlanArgs WithDefaults(Session& session, PlanArgs args) {
   const Mode* mode = session.local();
   if (mode == nullptr || mode->cluster.empty() || args.adopt) return args;
@@ -127,7 +94,7 @@ PlanArgs WithDefaults(Session& session, PlanArgs args) {
   return args;
 }
 
-std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
+std::optional<Exit> Attach(Session& session, const PlanArgs& args, bool is_on_route) {
   if (session.local() == nullptr || args.adopt) return std::nullopt;
   const StatusOr<std::vector<OpenWork>> all = ListOpenWork(session.connection());
   if (!all.ok()) return session.Fail(all.status());
@@ -140,7 +107,7 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
   const std::string what = (open->is_backup ? "backup" : KindWord(open->kind)) + " " + open->id +
                            " of " + args.cluster +
                            (open->to_version.empty() ? "" : " to " + open->to_version);
-  if (!IsSameRequest(*open, args, from_files)) {
+  if (!is_on_route && !RepeatsWorkWithoutRoute(*open, args)) {
     session.Fail("refused: " + what +
                  " has not finished, and continues unless it is paused. See it with: "
                  "drover rollout watch " +

@@ -14,13 +14,10 @@ namespace drover::cli::local {
 // backup, and allows downtime: the question or --accept-downtime confirms it later.
 PlanArgs WithDefaults(Session& session, PlanArgs args);
 
-struct OpenWork;
-// Whether the open rollout does what the command asks for.
-bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files);
-
 // If the cluster has an open rollout, watches it, or refuses a command that asks for another one.
-// Also ends an upgrade that an earlier command has finished.
-std::optional<Exit> Attach(Session& session, const PlanArgs& args);
+// Also ends an upgrade that an earlier command has finished. `is_on_route`: the route has found
+// that the open rollout does what the command asks for.
+std::optional<Exit> Attach(Session& session, const PlanArgs& args, bool is_on_route = false);
 
 // The plan, in the form that this session shows.
 Lines PlanLines(const v1::Plan& plan, const View& view);

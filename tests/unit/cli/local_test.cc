@@ -200,23 +200,6 @@ TEST_F(LocalPartsTest, ADockerConfigurationLastsOnlyWhileItsRolloutIsOpen) {
   EXPECT_EQ(run(""), "") << "root began this rollout";
 }
 
-TEST_F(LocalPartsTest, ARangeAttachesToItsOwnVendorPatch) {
-  OpenWork open{"7f", "search", v1::ROLLOUT_KIND_RESTART, "2.19.1"};
-  open.from_version = "2.19.1";
-  const auto attaches = [&open](const std::string& to) {
-    PlanArgs args;
-    args.kind = v1::ROLLOUT_KIND_UPGRADE;
-    args.to = to;
-    return IsSameRequest(open, args, false);
-  };
-  EXPECT_FALSE(attaches("patch")) << "a plain restart";
-  open.image_changes = {{"r:5000/indexer:4.12.0", "r:5000/indexer:4.12.1"}};
-  for (const char* to : {"patch", "latest", "4", "4.12", "4.12.1"}) EXPECT_TRUE(attaches(to)) << to;
-  for (const char* to : {"4.14", "4.12.2"}) EXPECT_FALSE(attaches(to)) << to;
-  open.image_changes = {{"indexer:4.12.0", "indexer:4.14.3"}};
-  EXPECT_FALSE(attaches("patch"));
-}
-
 TEST_F(LocalPartsTest, MistakesAreRefusedBeforeAnythingStarts) {
   const std::map<std::vector<std::string>, std::string> cases = {
       {{"upgrade", "/srv/my search", "--to", "2.19.4"},

@@ -257,5 +257,18 @@ TEST_F(RouteTest, AWaiverCoversANewProblemOnlyInANewPlan) {
   Expect({{plan_->request, "plan, if confirmed"}, {Upgrade(), "resume, if confirmed"}});
 }
 
+TEST_F(RouteTest, ARangeAttachesToItsOwnVendorPatch) {
+  plan_->request = Restart();
+  Expect({{Upgrade("patch", ""), "decide about up"}});
+  plan_->request.to_version = "2.19.1";
+  for (PlannedMember& node : plan_->members) {
+    node.from_image = "r:5000/indexer:4.12.0";
+    node.to_image = "r:5000/indexer:4.12.1";
+  }
+  for (const char* to : {"patch", "latest", "4", "4.12", "4.12.1"})
+    Expect({{Upgrade(to, ""), "attach"}});
+  for (const char* to : {"4.14", "4.12.2"}) Expect({{Upgrade(to, ""), "decide about up"}});
+}
+
 }  // namespace
 }  // namespace drover::rollout
