@@ -14,6 +14,7 @@
 #include "controller/driver/targets.h"
 #include "controller/jobs/controllers.h"
 #include "controller/jobs/file_downgrade.h"
+#include "controller/rollout/phases/interrupting.h"
 
 namespace drover::api {
 namespace {
@@ -180,6 +181,7 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
   }
   cluster->rollouts.clear();
   cluster->instead_of_repair.Clear();
+  cluster->lost_hosts.clear();
   cluster->has_changing_steps = std::ranges::any_of(rollouts, HasChangingSteps);
   for (rollout::Rollout& rollout : rollouts) {
     pb::Rollout view;
@@ -190,6 +192,8 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
       history = driver::LoadHistory(*parts_.rollouts, name, start);
     ToProto(rollout, parts_.clock->Now(), &view, history.ok() ? &*history : nullptr);
     UpdateNextSteps(parts_, rollout, &view, &cluster->instead_of_repair);
+    for (const std::string& host : rollout.lost_hosts)
+      cluster->lost_hosts[host] += AdviseOnLostHost(rollout, host);
     view.clear_checks();
     cluster->rollouts.push_back(view);  // a copy does not keep the memory of the checks
   }

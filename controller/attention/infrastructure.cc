@@ -47,8 +47,19 @@ std::map<std::string, std::string> NodesDownByHost(const State& state) {
   return down;
 }
 
+// Host → a line for each running rollout that has lost it.
+std::map<std::string, std::string> AdviceByLostHost(const State& state) {
+  std::map<std::string, std::string> lines;
+  for (const auto& [name, cluster] : state.clusters) {
+    for (const auto& [host, advice] : cluster.lost_hosts) {
+      if (!advice.empty()) lines[host] += "\n" + advice.substr(1);
+    }
+  }
+  return lines;
+}
+
 void AddHost(const State& state, const Host& host, bool in_maintenance,
-             const std::string& node_down, Result* result) {
+             const std::string& node_down, const std::string& advice, Result* result) {
   if (host.certificate_expires - state.now < kExpiryWarning) {
     AddCertificate("host " + host.name, host.certificate_expires, state.now,
                    "a connected agent renews it; once it has expired, re-enroll the host",
@@ -68,6 +79,7 @@ void AddHost(const State& state, const Host& host, bool in_maintenance,
   text.reason = node_down.empty()
                     ? "check drover-agent on the host, or cordon the host during maintenance"
                     : node_down + "; check the host and its drover-agent";
+  text.reason += advice;
   const bool confirmed = state.now - std::max(host.last_seen, state.started_at) >= kReconnectGrace;
   AddItem(pb::ATTENTION_KIND_HOST_DISCONNECTED,
           confirmed ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN, text, host.last_seen, result)
@@ -77,11 +89,12 @@ void AddHost(const State& state, const Host& host, bool in_maintenance,
 void AddHosts(const State& state, Result* result) {
   const int first = result->list.items_size();
   const DrainsByHost drains = DrainsOf(state);
-  std::map<std::string, std::string> nodes_down = NodesDownByHost(state);
+  std::map<std::string, std::string> nodes_down = NodesDownByHost(state),
+                                     advice = AdviceByLostHost(state);
   for (const Host& host : state.hosts) {
     const auto drain = drains.find(host.name);
     AddHost(state, host, drain != drains.end() && drain->second.state() <= pb::DRAIN_STATE_ACTION,
-            nodes_down[host.name], result);
+            nodes_down[host.name], advice[host.name], result);
   }
   if (first == result->list.items_size()) return;
   std::map<std::string, std::set<std::string>> clusters_on;

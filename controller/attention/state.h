@@ -61,6 +61,8 @@ struct Cluster {
   // What the route advises for nodes that do not serve, if it would refuse a repair.
   google::protobuf::RepeatedPtrField<pb::Action> instead_of_repair;
   bool has_changing_steps = false;  // so each health check reads its rollouts again
+  std::map<std::string, std::string>
+      lost_hosts;  // → what its running rollout advises; may be empty
   // Not while a rollback or a revert runs.
   std::optional<rollout::UnfinishedRestore> unfinished_restore;
   bool is_request_refused = false;          // the newest rollout waits to send it again

@@ -133,7 +133,10 @@ struct Dispatch {
     for (int i = 0; i < e.slots(); ++i) {
       if (e.planned(i).host == event.host) e.member(i).progress_at = e.now();
     }
-    e.Say("agent.lost", "the agent of " + event.host + " is not connected: " + event.reason,
+    const std::string advice = AdviseOnLostHost(e.r(), event.host);
+    e.Say("agent.lost",
+          "the agent of " + event.host + " is not connected: " + event.reason +
+              (advice.empty() ? "" : "." + advice),
           kOwnSlot, {{"host", event.host}});
     AwaitAgent(event.host);
   }

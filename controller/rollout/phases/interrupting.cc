@@ -1,5 +1,6 @@
 #include "controller/rollout/phases/interrupting.h"
 
+#include "common/base/printed_commands.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/draining.h"
 
@@ -12,6 +13,10 @@ constexpr Millis kOtherWaitGrace{5'000};
 
 bool IsInProgress(const MemberState& m) {
   return m.step != MemberStep::kPending && m.step != MemberStep::kDone && !m.skipped;
+}
+
+bool IsStoppedInProgress(const MemberState& m) {
+  return m.node.stopped() && IsInProgress(m) && m.step != MemberStep::kHeld;
 }
 
 bool HostIsChanging(const Engine& e) {
@@ -47,9 +52,7 @@ std::optional<Time> WhenPauseInterrupts(const Engine& e) {
 int NodeDownWithoutAgent(const Engine& e) {
   int found = -1;
   for (int i = 0; i < e.slots(); ++i) {
-    const MemberState& m = e.member(i);
-    const bool is_down = m.node.stopped() && IsInProgress(m) && m.step != MemberStep::kHeld;
-    if (!is_down || !e.Lost(e.planned(i).host)) continue;
+    if (!IsStoppedInProgress(e.member(i)) || !e.Lost(e.planned(i).host)) continue;
     if (found < 0 || e.ProgressSince(i) < e.ProgressSince(found)) found = i;
   }
   return found;
@@ -64,6 +67,26 @@ void PauseWithoutAgent(Engine& e, int i) {
 
 }  // namespace
 
+std::string AdviseOnLostHost(const Rollout& rollout, const std::string& host) {
+  const Plan& plan = *rollout.plan;
+  if (plan.request.drain || plan.OfService() || rollout.phase != Phase::kRolling) return "";
+  std::string text;
+  bool has_node = false;
+  for (size_t i = 0; i < rollout.members.size(); ++i) {
+    if (plan.members[i].host != host || rollout.WasRemoved(plan.members[i])) continue;
+    has_node = true;
+    if (IsStoppedInProgress(rollout.members[i]))
+      text = " Drover waits up to " + FormatDuration(plan.spec.rules.join_timeout) + " for " +
+             host + ", and then pauses.";
+  }
+  // A full-cluster restart cannot do without a node.
+  if (!has_node || plan.StopsAll() ||
+      std::ranges::count(plan.spec.members, host, &MemberSpec::host) ==
+          std::ssize(plan.spec.members))
+    return text;
+  return text + " If " + host + " is gone for good, " + printed::HowToRetire(plan.spec.name, host);
+}
+
 void InterruptWaits(Engine& e) {
   const Phase phase = e.r().phase;
   if (phase != Phase::kSnapshotting && phase != Phase::kPrefetching && phase != Phase::kRolling &&
@@ -74,6 +97,9 @@ void InterruptWaits(Engine& e) {
   if (const int i = NodeDownWithoutAgent(e); i >= 0) {
     alarm = e.ProgressSince(i) + e.rules().join_timeout;
     if (*alarm <= e.now()) return PauseWithoutAgent(e, i);
+    if (std::optional<Wait>& wait = e.member(i).wait;
+        wait && wait->ends_when.kind == WaitKind::kAgentConnects)
+      wait->until = alarm;
   }
   if (HasHold(e.r(), PauseCause::kOperator)) {
     const std::optional<Time> at = WhenPauseInterrupts(e);

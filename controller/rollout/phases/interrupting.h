@@ -10,6 +10,10 @@ namespace drover::rollout {
 // Pauses if such a wait has lasted long enough, and otherwise sets the alarm for that time.
 void InterruptWaits(Engine& e);
 
+// How long a running rollout waits for a host without an agent, and what to type if that is gone
+// for good. Each sentence begins with a space; there may be none.
+std::string AdviseOnLostHost(const Rollout& rollout, const std::string& host);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PHASES_INTERRUPTING_H_
