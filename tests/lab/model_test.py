@@ -216,6 +216,19 @@ class CasesTest(ShopCase):
         for goal in (f"upgrade shop --to {NEW}", "repair shop"):
             self.follow([(f"drover {goal} --continue --yes", ["exit 2", "says gone for good"])])
 
+    def test_host_that_dies_in_a_roll_takes_three_commands(self):
+        upgrade = f"drover upgrade shop --to {NEW} --continue --yes"
+        self.play({"nodes": 3}, [(upgrade, ["interrupt after 1 start", "exit 9"])])
+        host = self.member("upgraded").host
+        self.addCleanup(hosts.start, [host])
+        hosts.kill(host)
+        wait_until("the controller to miss the host", lambda: host not in drover.connected(), PATIENCE, every=1)
+        revoke, remove = f"drover host revoke {host}", "drover host add --cluster shop"
+        self.follow([("drover status", ["says Drover waits up to", f"says {revoke}", f"says {remove}"]),
+                     (f"{revoke} --yes", ["exit 0"]), (f"{remove} --yes", ["exit 0", "says with 2 nodes"]),
+                     (upgrade, ["exit 0", "documents 40"])])
+        self.assertEqual([node["version"] for node in self.call("GET", "/_nodes")["nodes"].values()], [NEW] * 2)
+
 
 def add_cases():
     for path in sorted(CASES.glob("*.txt")):

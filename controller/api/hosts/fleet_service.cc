@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/log.h"
 #include "controller/api/hosts/expired_backups.h"
 #include "controller/api/hosts/host_drains.h"
 #include "controller/api/hosts/host_list.h"
 #include "controller/api/hosts/host_watch.h"
 #include "controller/api/hosts/log_tail.h"
 #include "controller/api/server/unary.h"
+#include "controller/driver/find_rollout.h"
 #include "controller/jobs/controllers.h"
 #include "controller/jobs/host_look.h"
 #include "controller/jobs/leftovers.h"
@@ -48,6 +50,19 @@ grpc::Status AnswerHost(const StatusOr<fleet::HostStatus>& host, Response* respo
   if (!host.ok()) return rpc::ToGrpc(host.status());
   ToProto(*host, response->mutable_host());
   return grpc::Status::OK;
+}
+
+// A pause restores shard allocation, so the cluster can replace the copies that the host had.
+void PauseWaitsForHost(const jobs::Parts& parts, const Caller& caller,
+                       const std::vector<rollout::Rollout>& open, const std::string& host) {
+  for (const rollout::Rollout& one : open) {
+    if (one.phase != rollout::Phase::kRolling || one.plan->request.drain ||
+        std::ranges::count(one.lost_hosts, host) == 0)
+      continue;
+    const auto paused = parts.coordinator->Ask(
+        one.id.str(), {rollout::Request::kPause, caller.name, host + " was revoked"});
+    if (!paused.ok()) LogWarning("api", Message(paused.status()));
+  }
 }
 
 }  // namespace
@@ -213,9 +228,12 @@ Handler FleetService::RevokeJoinToken() {
 Handler FleetService::RevokeHost() {
   return Unary<pb::RevokeHostRequest, pb::RevokeHostResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
+        // Before the revocation, which disconnects an agent that may be enrolled again at once.
+        const auto open = driver::LoadRollouts(*parts_.rollouts, {.open = true});
         const auto host = parts_.fleet->RevokeHost(question.host());
         if (host.ok()) {
           Record("host.revoked", host->view.name, host->view.name + " was revoked", caller);
+          if (open.ok()) PauseWaitsForHost(parts_, caller, *open, host->view.name);
           const Status ended = EndDrainOfRevoked(parts_, caller, host->view.name);
           if (!ended.ok()) return rpc::ToGrpc(ended);
         }
