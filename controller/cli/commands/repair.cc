@@ -259,19 +259,6 @@ std::optional<Exit> ChangeVolumes(Session& session, const RepairArgs& args,
   return RunMoveAndThen(session, args, *move, next);
 }
 
-// For a refusal that says what to do with one of them.
-void NameOpenRollouts(Session& session) {
-  const auto all = local::ListOpenWork(session.connection());
-  if (!all.ok()) return;
-  for (const local::OpenWork& open : *all) {
-    if (open.is_campaign) continue;
-    v1::Rollout rollout;
-    rollout.set_id(open.id);
-    rollout.set_cluster(open.cluster);
-    session.NameByCluster(rollout);
-  }
-}
-
 Exit RepairNodes(Session& session, RepairArgs args, const std::function<Exit()>& next) {
   if (const auto open = local::OpenRepair(session); open && !args.plan_only) {
     const Exit exit = ContinueRepair(session, args, *open);
@@ -280,7 +267,6 @@ Exit RepairNodes(Session& session, RepairArgs args, const std::function<Exit()>&
   v1::PlanRepairResponse response;
   const grpc::Status status =
       AskForRepair(session, args, true, response, RequestOnRoute(args.route));
-  if (status.error_code() == grpc::StatusCode::FAILED_PRECONDITION) NameOpenRollouts(session);
   if (!status.ok()) return session.Fail(status);
   const bool all_run = response.nodes().empty();
   const StatusOr<local::VolumeChoices> named =
