@@ -15,7 +15,7 @@
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
-#include "controller/rollout/route/same_goal.h"
+#include "controller/rollout/route/same_request.h"
 #include "controller/rollout/route/situation.h"
 
 namespace drover::driver {

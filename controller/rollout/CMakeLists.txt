@@ -177,7 +177,7 @@ drover_room(drover_rollout
     route/descriptions.cc
     route/next_request.cc
     route/route.cc
-    route/same_goal.cc
+    route/same_request.cc
     route/situation.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)

@@ -9,7 +9,7 @@
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/commands.h"
-#include "controller/cli/commands/goal.h"
+#include "controller/cli/commands/follow_route.h"
 #include "controller/cli/commands/keep_backups.h"
 #include "controller/cli/commands/move_first.h"
 #include "controller/cli/commands/plan.h"
@@ -70,14 +70,14 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   const PlanArgs args = local::WithDefaults(session, given);
   const Status can = CanRun(session, args);
   if (!can.ok()) return session.Fail(can);
-  GoalCommand command;
+  RoutedCommand command;
   command.typed = UpgradeCommand(given);
   *command.request.mutable_goal() = RequestOf(args);
   command.plan = [&](const v1::FindRouteResponse* route, bool is_first) {
     const PlanArgs next = route == nullptr ? args : OnRoute(args, *route);
     return args.dry_run ? MakePlan(session, next) : PlanAndRun(session, next, is_first);
   };
-  return ReachGoal(session, args, command);
+  return FollowRoute(session, args, command);
 }
 
 // The checks of an upgrade need a running cluster, and its endpoints may not be known before.

@@ -4,7 +4,7 @@
 #include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/cli/commands/cluster_now.h"
-#include "controller/cli/commands/goal.h"
+#include "controller/cli/commands/follow_route.h"
 #include "controller/cli/facts.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
@@ -295,7 +295,7 @@ Exit RepairNodes(Session& session, RepairArgs args, const std::function<Exit()>&
 }
 
 Exit Repair(Session& session, const RepairArgs& args) {
-  GoalCommand command;
+  RoutedCommand command;
   command.request.set_repair(true);
   command.request.mutable_goal()->set_cluster(local::ClusterNamed(session.local(), args.cluster));
   command.plan = [&](const v1::FindRouteResponse* route, bool /*is_first*/) {
@@ -306,7 +306,7 @@ Exit Repair(Session& session, const RepairArgs& args) {
   // In single-host mode, an open repair has yet to discover its cluster.
   const bool is_one_step = args.plan_only || args.move_data || !args.mount_volumes.empty() ||
                            local::OpenRepair(session).has_value();
-  return is_one_step ? command.plan(nullptr, true) : ReachGoal(session, args, command);
+  return is_one_step ? command.plan(nullptr, true) : FollowRoute(session, args, command);
 }
 
 }  // namespace

@@ -2,7 +2,7 @@
 // rollout.
 #include <algorithm>
 #include "controller/cli/commands/commands.h"
-#include "controller/cli/commands/goal.h"
+#include "controller/cli/commands/follow_route.h"
 #include "controller/cli/commands/plan.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/planning.h"
@@ -81,7 +81,7 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   args.cluster = cluster;
   // With a tier, the owner has chosen the step.
   if (given.tier > 0) return RollBack(session, args);
-  GoalCommand command;
+  RoutedCommand command;
   command.request.mutable_goal()->set_cluster(cluster);
   command.request.mutable_goal()->set_kind(v1::ROLLOUT_KIND_ROLLBACK);
   command.plan = [&](const v1::FindRouteResponse* route, bool /*is_first*/) {
@@ -95,7 +95,7 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   common.dry_run = given.plan_only;
   common.detach = given.detach;
   common.may_continue = given.may_continue;
-  return ReachGoal(session, common, command);
+  return FollowRoute(session, common, command);
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 
 #include "common/base/words.h"
 #include "controller/rollout/holds.h"
-#include "controller/rollout/route/same_goal.h"
+#include "controller/rollout/route/same_request.h"
 
 namespace drover::rollout {
 

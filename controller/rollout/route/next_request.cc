@@ -4,7 +4,7 @@
 
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
-#include "controller/rollout/route/same_goal.h"
+#include "controller/rollout/route/same_request.h"
 
 namespace drover::rollout {
 namespace {

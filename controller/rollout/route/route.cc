@@ -12,7 +12,7 @@
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/route/descriptions.h"
 #include "controller/rollout/route/next_request.h"
-#include "controller/rollout/route/same_goal.h"
+#include "controller/rollout/route/same_request.h"
 #include "controller/rollout/route/situation.h"
 
 namespace drover::rollout {
@@ -22,8 +22,8 @@ using Nodes = std::vector<const NodeSituation*>;
 
 class Router {
  public:
-  Router(const Situation& situation, const PlanRequest& goal, const std::string& by)
-      : s_(situation), open_(situation.open), goal_(goal), by_(by) {}
+  Router(const Situation& situation, const PlanRequest& request, const std::string& by)
+      : s_(situation), open_(situation.open), request_(request), by_(by) {}
 
   [[nodiscard]] Route Forward() const {
     if (IsWorking()) return AwaitOpenRollout();
@@ -33,11 +33,11 @@ class Router {
     if (const auto gone = HostsGone()) return *gone;
     const Nodes down = Where(&NodeSituation::is_down);
     if (const auto decision = ChoiceOfData(down)) return *decision;
-    if (down.empty() && HasReachedGoal()) return open_ == nullptr ? Route() : Abort();
+    if (down.empty() && HasReachedTarget()) return open_ == nullptr ? Route() : Abort();
     if (CanAdopt(down, target_)) return Adopt(down);
     if (const auto restart = RestartByRepair()) return *restart;
     if (!down.empty()) return StartFirst(down, /*may_replace=*/true);
-    if (s_.Oldest() != s_.Newest() && target_ > s_.Newest() && goal_.kind == Kind::kUpgrade)
+    if (s_.Oldest() != s_.Newest() && target_ > s_.Newest() && request_.kind == Kind::kUpgrade)
       return FinishFirst();
     return EndingOpen({});
   }
@@ -120,7 +120,7 @@ class Router {
   }
 
   [[nodiscard]] std::string OpenId() const { return open_->id.str(); }
-  [[nodiscard]] bool IsSame() const { return open_ != nullptr && HasGoal(*open_, goal_); }
+  [[nodiscard]] bool IsSame() const { return open_ != nullptr && Fulfills(*open_, request_); }
 
   // The open rollout has stopped it, and starts it again when it continues. A failed node that has
   // returned to its previous container was left running.
@@ -158,7 +158,7 @@ class Router {
       return {.step = RouteStep::kAttach, .text = DescribeOpen()};
     if (open_->plan->request.drain) return *Held();
     const bool is_repair = open_->plan->request.repair;
-    if (!is_same && !is_ending && !is_repair && goal_.kind != Kind::kRollback)
+    if (!is_same && !is_ending && !is_repair && request_.kind != Kind::kRollback)
       return Decide(DescribeOpen() + " It has to finish or pause first.", OpenId());
     const bool only_waits = is_ending || is_repair;
     return {.step = only_waits ? RouteStep::kAttach : RouteStep::kPause,
@@ -168,7 +168,7 @@ class Router {
             .needs_continue = true};
   }
 
-  // No command with a goal releases these holds.
+  // No route releases these holds.
   [[nodiscard]] std::optional<Route> Held() const {
     if (open_ == nullptr) return std::nullopt;
     if (const auto& drain = open_->plan->request.drain)
@@ -202,7 +202,7 @@ class Router {
               " has replaced only a part of the data. Decide which data the cluster gets.",
           s_.half_replaced->id.str());
     }
-    if (goal_.kind == Kind::kRestart) {
+    if (request_.kind == Kind::kRestart) {
       const bool is_in_upgrade = open_ != nullptr && open_->plan->ChangesVersion() &&
                                  !open_->plan->request.repair && NewImageRan(*open_);
       return is_in_upgrade ? std::optional(Decide(DescribeOpen(), OpenId())) : std::nullopt;
@@ -211,11 +211,11 @@ class Router {
     if (!target_ || newer.empty()) return std::nullopt;
     const std::string newest = s_.Newest().value_or(Version()).ToString();
     const std::string text = newer.front()->name + " has run " + newest + ", and " +
-                             goal_.to_version + " cannot open its data. ";
-    if (s_.RollbackReplacesData() && s_.upgrade->plan->from_version == goal_.to_version)
+                             request_.to_version + " cannot open its data. ";
+    if (s_.RollbackReplacesData() && s_.upgrade->plan->from_version == request_.to_version)
       return Decide(text + "Only a rollback leads back.", s_.upgrade->id.str());
     if (newer.size() == s_.nodes.size() && down.empty()) return std::nullopt;  // for P8
-    PlanRequest instead = goal_;
+    PlanRequest instead = request_;
     instead.to_version = newest;
     instead.image.clear();
     Route route = Decide(text + "To go on with that version: " + CommandFor(instead));
@@ -231,7 +231,7 @@ class Router {
                             std::ranges::none_of(open_->members, [](const MemberState& node) {
                               return node.failure || node.node.stopped();
                             });
-    return std::ranges::any_of(goal_.waivers, [&](const Waiver& one) {
+    return std::ranges::any_of(request_.waivers, [&](const Waiver& one) {
       return is_blocked || !open_->plan->request.Waives(one.check);
     });
   }
@@ -263,7 +263,7 @@ class Router {
     const bool retries = HasHold(*open_, PauseCause::kFailure);
     const std::string& image = open_->plan->request.image;
     const std::string again = " Drover tries it again" + (image.empty() ? "" : " with " + image);
-    const char* other = image.empty() || !goal_.image.empty() ? "." : "; --image names another.";
+    const char* other = image.empty() || !request_.image.empty() ? "." : "; --image names another.";
     return WithConsent(
         {.step = RouteStep::kResume,
          .text = DescribeOpen() + (retries ? again + other : " Drover resumes it.")});
@@ -282,16 +282,17 @@ class Router {
     return WithConsent(std::move(route));
   }
 
-  [[nodiscard]] bool HasReachedGoal() const {
-    const auto has_goal = [this](const NodeSituation& node) {
-      return node.version == target_ && (goal_.image.empty() || node.image == goal_.image);
+  [[nodiscard]] bool HasReachedTarget() const {
+    const auto has_target = [this](const NodeSituation& node) {
+      return node.version == target_ && (request_.image.empty() || node.image == request_.image);
     };
-    return goal_.kind == Kind::kUpgrade && s_.answers && std::ranges::all_of(s_.nodes, has_goal);
+    return request_.kind == Kind::kUpgrade && s_.answers &&
+           std::ranges::all_of(s_.nodes, has_target);
   }
 
   // A rolling upgrade needs a cluster that serves.
   [[nodiscard]] bool CanAdopt(const Nodes& down, const std::optional<Version>& target) const {
-    if (!s_.first_snapshot || !target || goal_.kind != Kind::kUpgrade || goal_.own_backup)
+    if (!s_.first_snapshot || !target || request_.kind != Kind::kUpgrade || request_.own_backup)
       return false;
     const std::optional<Version> first = ParseVersion(s_.first_snapshot->to_version);
     return s_.answers && 2 * down.size() < s_.nodes.size() && first && target >= first &&
@@ -301,8 +302,8 @@ class Router {
   [[nodiscard]] Route Adopt(const Nodes& down) const {
     return EndingOpen({.text = DescribeStates(down),
                        .needs_continue = !down.empty(),
-                       .to_version = goal_.to_version,
-                       .image = goal_.image,
+                       .to_version = request_.to_version,
+                       .image = request_.image,
                        .adopt = true});
   }
 
@@ -314,7 +315,7 @@ class Router {
                               .is_preliminary = true,
                               .needs_continue = true,
                               .to_version = newest,
-                              .image = goal_.from_files ? "" : done.front()->image});
+                              .image = request_.from_files ? "" : done.front()->image});
     route.adopt = CanAdopt({}, s_.Newest());
     return route;
   }
@@ -323,12 +324,12 @@ class Router {
     return node.is_down && node.image == node.file_image && s_.UpgradeFailedOn(node);
   }
 
-  // The image of the goal, if nodes that are down need it. Otherwise they start on their own
+  // The image of the request, if nodes that are down need it. Otherwise they start on their own
   // version, so that the upgrade gets its checks and its backup.
   [[nodiscard]] std::string Replacement(const Nodes& down) const {
     const std::optional<Version> newest = s_.Newest();
-    const std::optional<Version> target = goal_.kind == Kind::kRestart ? newest : target_;
-    if (!newest || !target || goal_.from_files || !IsSameMinor(*newest, *target)) return "";
+    const std::optional<Version> target = request_.kind == Kind::kRestart ? newest : target_;
+    if (!newest || !target || request_.from_files || !IsSameMinor(*newest, *target)) return "";
     const bool has_failed = std::ranges::any_of(down, [&](const NodeSituation* node) {
       const bool was_stopped_after_fault =
           node->progress != nullptr && node->progress->failure &&
@@ -338,20 +339,21 @@ class Router {
     });
     const bool is_upgraded = s_.upgrade != nullptr || newest != s_.Oldest();
     if (target != newest && !(has_failed && is_upgraded)) return "";
-    if (!goal_.image.empty() || target == newest) return goal_.image;
-    return WithTag(down.front()->file_image, goal_.to_version);
+    if (!request_.image.empty() || target == newest) return request_.image;
+    return WithTag(down.front()->file_image, request_.to_version);
   }
 
   [[nodiscard]] Route StartFirst(const Nodes& nodes, bool may_replace, bool is_all = false) const {
     Route route{.step = RouteStep::kRepair, .is_preliminary = !is_all, .needs_continue = true};
     if (may_replace) route.image = Replacement(nodes);
     if (!route.image.empty()) {
-      route.to_version = goal_.kind == Kind::kRestart ? s_.Newest().value_or(Version()).ToString()
-                                                      : goal_.to_version;
+      route.to_version = request_.kind == Kind::kRestart
+                             ? s_.Newest().value_or(Version()).ToString()
+                             : request_.to_version;
     }
     for (const NodeSituation* node : nodes) route.members.push_back(Place(node->member));
     route.text =
-        DescribeStates(nodes) + "Drover " + (goal_.repair || is_all ? "" : "first ") +
+        DescribeStates(nodes) + "Drover " + (request_.repair || is_all ? "" : "first ") +
         (nodes.front()->is_stuck ? "restarts " : "starts ") +
         (nodes.size() == 1 ? nodes.front()->name : "these nodes") +
         (nodes.size() > 1 && nodes.front()->is_stuck ? " together, so search may be down" : "") +
@@ -361,11 +363,12 @@ class Router {
 
   // A rolling restart needs nodes that serve. If none does, their start is the whole restart.
   [[nodiscard]] std::optional<Route> RestartByRepair() const {
-    if (goal_.kind != Kind::kRestart || !goal_.image.empty() || goal_.from_files)
+    if (request_.kind != Kind::kRestart || !request_.image.empty() || request_.from_files)
       return std::nullopt;
     const Nodes nodes = Where([this](const NodeSituation& node) {
-      return node.is_down || (node.is_stuck && (goal_.members.empty() ||
-                                                std::ranges::count(goal_.members, node.name) > 0));
+      return node.is_down ||
+             (node.is_stuck &&
+              (request_.members.empty() || std::ranges::count(request_.members, node.name) > 0));
     });
     if (nodes.empty()) return std::nullopt;
     Route route =
@@ -421,18 +424,18 @@ class Router {
 
   const Situation& s_;
   const Rollout* const open_;
-  const PlanRequest& goal_;
+  const PlanRequest& request_;
   const std::string& by_;
-  const std::optional<Version> target_ = ParseVersion(goal_.to_version);
+  const std::optional<Version> target_ = ParseVersion(request_.to_version);
 };
 
 }  // namespace
 
-Route FindRoute(const Situation& situation, const PlanRequest& goal, const std::string& by) {
-  const Router router(situation, goal, by);
-  Route route = goal.repair                    ? router.Repair()
-                : goal.kind == Kind::kRollback ? router.Back()
-                                               : router.Forward();
+Route FindRoute(const Situation& situation, const PlanRequest& request, const std::string& by) {
+  const Router router(situation, request, by);
+  Route route = request.repair                    ? router.Repair()
+                : request.kind == Kind::kRollback ? router.Back()
+                                                  : router.Forward();
   if (route.text.ends_with(' ')) route.text.pop_back();
   if (situation.open != nullptr) route.rollout = situation.open->id.str();
   return route;

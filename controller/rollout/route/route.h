@@ -1,4 +1,4 @@
-// Which of the existing operations leads from a situation to a goal. See
+// Which of the existing operations fulfills a request in a situation. See
 // docs/adr/2026-12-31-commands-name-a-goal.md.
 #ifndef DROVER_CONTROLLER_ROLLOUT_ROUTE_ROUTE_H_
 #define DROVER_CONTROLLER_ROLLOUT_ROUTE_ROUTE_H_
@@ -39,8 +39,9 @@ struct Route {
   std::string lost_host = {}, newer_version = {};
 };
 
-// `goal` is an upgrade, a restart, a repair, or a rollback of the last upgrade. `by` asks for it.
-Route FindRoute(const Situation& situation, const PlanRequest& goal, const std::string& by);
+// `request` is an upgrade, a restart, a repair, or a rollback of the last upgrade. `by` asks for
+// it.
+Route FindRoute(const Situation& situation, const PlanRequest& request, const std::string& by);
 
 }  // namespace drover::rollout
 

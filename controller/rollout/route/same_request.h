@@ -1,6 +1,6 @@
 // Whether a command asks for what a rollout already does.
-#ifndef DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_GOAL_H_
-#define DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_GOAL_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_REQUEST_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_REQUEST_H_
 
 #include <string>
 
@@ -16,8 +16,8 @@ RolloutType TypeOf(const Plan& plan);
 // a vendor's tag.
 bool NamesTarget(const std::string& to, const Plan& plan);
 
-bool HasGoal(const Rollout& rollout, const PlanRequest& goal);
+bool Fulfills(const Rollout& rollout, const PlanRequest& request);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_GOAL_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_REQUEST_H_

@@ -1,6 +1,6 @@
 // Takes the steps of the controller's route until a command's goal is met.
-#ifndef DROVER_CONTROLLER_CLI_COMMANDS_GOAL_H_
-#define DROVER_CONTROLLER_CLI_COMMANDS_GOAL_H_
+#ifndef DROVER_CONTROLLER_CLI_COMMANDS_FOLLOW_ROUTE_H_
+#define DROVER_CONTROLLER_CLI_COMMANDS_FOLLOW_ROUTE_H_
 
 #include <functional>
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace drover::cli {
 
-struct GoalCommand {
+struct RoutedCommand {
   v1::FindRouteRequest request;
   std::string typed;  // without --yes and --continue
   // Makes the plan of this route, and runs it. Without a route, the command does what it can alone.
@@ -22,7 +22,7 @@ inline constexpr char kDryRunEnding[] =
     "nothing was changed; to start it, run the same command without --dry-run";
 
 // Of `args` it reads the cluster, the waivers, --yes, --continue, --detach and --dry-run.
-Exit ReachGoal(Session& session, const PlanArgs& args, const GoalCommand& command);
+Exit FollowRoute(Session& session, const PlanArgs& args, const RoutedCommand& command);
 
 // The exit code of a command that has met its goal without a rollout that verifies the nodes.
 Exit ExitByNodes(Session& session, const std::string& cluster);
@@ -34,4 +34,4 @@ void AddContinue(ArgParser* sub, bool& may_continue);
 
 }  // namespace drover::cli
 
-#endif  // DROVER_CONTROLLER_CLI_COMMANDS_GOAL_H_
+#endif  // DROVER_CONTROLLER_CLI_COMMANDS_FOLLOW_ROUTE_H_

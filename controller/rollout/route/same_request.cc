@@ -1,4 +1,4 @@
-#include "controller/rollout/route/same_goal.h"
+#include "controller/rollout/route/same_request.h"
 
 #include <algorithm>
 
@@ -15,12 +15,13 @@ bool IsInRange(const std::string& range, const std::optional<Version>& from,
   return from && !VersionsInRange({*version}, range, *from).empty();
 }
 
-// Whether `goal` names only the version, after the nodes have returned from a special build of it.
-bool LeavesFailedBuild(const Rollout& open, const PlanRequest& goal) {
+// Whether `request` names only the version, after the nodes have returned from a special build of
+// it.
+bool LeavesFailedBuild(const Rollout& open, const PlanRequest& request) {
   const Plan& plan = *open.plan;
-  if (goal.kind != Kind::kUpgrade || !goal.image.empty() || goal.to_version != plan.Target() ||
-      plan.request.image.empty() || !plan.request.final_version.empty() ||
-      !IsPausedAfterReturn(open))
+  if (request.kind != Kind::kUpgrade || !request.image.empty() ||
+      request.to_version != plan.Target() || plan.request.image.empty() ||
+      !plan.request.final_version.empty() || !IsPausedAfterReturn(open))
     return false;
   // The tag that the version alone stands for has the form of the old one.
   const PlannedMember& node = plan.members.front();
@@ -56,27 +57,27 @@ bool NamesTarget(const std::string& to, const Plan& plan) {
          std::ranges::any_of(plan.members, has_tag);
 }
 
-bool HasGoal(const Rollout& rollout, const PlanRequest& goal) {
-  if (LeavesFailedBuild(rollout, goal)) return false;
+bool Fulfills(const Rollout& rollout, const PlanRequest& request) {
+  if (LeavesFailedBuild(rollout, request)) return false;
   const Plan& plan = *rollout.plan;
   const PlanRequest& open = plan.request;
-  if (goal.repair || open.repair) return goal.repair && open.repair && !open.restored;
-  if (goal.kind == Kind::kRollback || plan.undo)
-    return goal.kind == Kind::kRollback && plan.undo && !plan.Reverts();
-  if (open.KeepsContainers() || open.from_files != goal.from_files) return false;
+  if (request.repair || open.repair) return request.repair && open.repair && !open.restored;
+  if (request.kind == Kind::kRollback || plan.undo)
+    return request.kind == Kind::kRollback && plan.undo && !plan.Reverts();
+  if (open.KeepsContainers() || open.from_files != request.from_files) return false;
   // An upgrade to another image of the running version is planned as a restart.
-  if (goal.kind == Kind::kUpgrade ? !open.HasTarget() : plan.ChangesVersion()) return false;
-  if (!goal.to_version.empty() && !NamesTarget(goal.to_version, plan)) return false;
+  if (request.kind == Kind::kUpgrade ? !open.HasTarget() : plan.ChangesVersion()) return false;
+  if (!request.to_version.empty() && !NamesTarget(request.to_version, plan)) return false;
   const auto is_planned = [&plan](const std::string& name) {
     return std::ranges::count(plan.members, name, &PlannedMember::name) > 0;
   };
-  if (goal.members.empty() ? !open.members.empty() && !open.from_files
-                           : !std::ranges::all_of(goal.members, is_planned))
+  if (request.members.empty() ? !open.members.empty() && !open.from_files
+                              : !std::ranges::all_of(request.members, is_planned))
     return false;
   // Without an image, a restart keeps the one in the files, and an upgrade names only a version.
-  if (goal.image.empty()) return goal.kind == Kind::kUpgrade || open.image.empty();
-  return goal.image == open.image_pattern ||
-         std::ranges::count(plan.members, FillVersion(goal.image, plan.Target()),
+  if (request.image.empty()) return request.kind == Kind::kUpgrade || open.image.empty();
+  return request.image == open.image_pattern ||
+         std::ranges::count(plan.members, FillVersion(request.image, plan.Target()),
                             &PlannedMember::to_image) > 0;
 }
 

@@ -1,4 +1,4 @@
-#include "controller/cli/commands/goal.h"
+#include "controller/cli/commands/follow_route.h"
 
 #include <algorithm>
 #include <optional>
@@ -22,7 +22,7 @@ using RouteStub = v1::RolloutService::Stub;
 
 class RouteFollower {
  public:
-  RouteFollower(Session& session, const PlanArgs& args, const GoalCommand& command)
+  RouteFollower(Session& session, const PlanArgs& args, const RoutedCommand& command)
       : session_(session), args_(args), command_(command) {}
 
   Exit Run() {
@@ -194,14 +194,14 @@ class RouteFollower {
 
   Session& session_;
   const PlanArgs& args_;
-  const GoalCommand& command_;
+  const RoutedCommand& command_;
   v1::FindRouteResponse route_;
   bool is_first_ = true, has_changed_ = false;
 };
 
 }  // namespace
 
-Exit ReachGoal(Session& session, const PlanArgs& args, const GoalCommand& command) {
+Exit FollowRoute(Session& session, const PlanArgs& args, const RoutedCommand& command) {
   return RouteFollower(session, args, command).Run();
 }
 
