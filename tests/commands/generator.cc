@@ -84,6 +84,7 @@ class Generator {
     if (sequence_.seed % 20 == 5)
       steps.insert(steps.begin(), {Step{"stop " + Node()}, Step{"drover repair shop --yes"}});
     if (sequence_.seed % 10 == 4) Add("stop " + Node());
+    if (sequence_.seed % 3 == 0) Add("recommended");
   }
 
   void StopForAWhile() {

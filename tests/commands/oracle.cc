@@ -9,8 +9,6 @@ namespace {
 
 constexpr int kRolledBack = 6, kProblems = 10;
 
-bool IsRefusal(int exit) { return exit == 1 || exit == 2 || exit == 3 || exit == 8; }
-
 bool IsAnyOf(const std::string& command, std::initializer_list<const char*> names) {
   return std::ranges::any_of(names, [&command](const std::string& name) {
     return (command + " ").starts_with("drover " + name + " ");
@@ -22,12 +20,6 @@ bool OnlyPlans(const std::string& command) {
          IsAnyOf(command, {"plan"});
 }
 
-bool OnlyShows(const std::string& command) {
-  return OnlyPlans(command) ||
-         IsAnyOf(command, {"status", "events", "logs", "leftovers", "rollout show", "rollout ls",
-                           "cluster show", "cluster check", "host ls", "host show"});
-}
-
 // They pass a request to a rollout, and do not wait for what becomes of the nodes.
 bool OnlyAsks(const std::string& command) {
   return IsAnyOf(command, {"rollout pause", "rollout abort", "rollout resume", "rollout close"}) &&
@@ -35,6 +27,14 @@ bool OnlyAsks(const std::string& command) {
 }
 
 }  // namespace
+
+bool IsRefusal(int exit) { return exit == 1 || exit == 2 || exit == 3 || exit == 8; }
+
+bool OnlyShows(const std::string& command) {
+  return OnlyPlans(command) ||
+         IsAnyOf(command, {"status", "events", "logs", "leftovers", "rollout show", "rollout ls",
+                           "cluster show", "cluster check", "host ls", "host show"});
+}
 
 Oracle::Oracle(const Site& site, Installation& drover)
     : site_(site), drover_(drover), settings_(site.cluster.settings) {

@@ -14,6 +14,9 @@
 
 namespace drover::commands {
 
+bool IsRefusal(int exit);
+bool OnlyShows(const std::string& command);
+
 class Oracle {
  public:
   Oracle(const Site& site, Installation& drover);

@@ -48,7 +48,35 @@ std::optional<uint64_t> NumberBefore(const std::string& text, const std::string&
   return std::nullopt;
 }
 
+// Of a line with only a command, after its label and padding if it has one. Empty for other lines.
+std::string ListedCommand(const std::string& line) {
+  const size_t at = line.find("  drover ");
+  return at == std::string::npos ? "" : line.substr(at + 2);
+}
+
 }  // namespace
+
+std::string RecommendedByEnding(const std::string& output) {
+  const std::vector<std::string> lines = absl::StrSplit(output, '\n', absl::SkipEmpty());
+  std::string first;
+  for (const std::string& line : lines) {
+    if (!line.starts_with("  ")) first.clear();
+    if (first.empty()) first = ListedCommand(line);
+  }
+  return first;
+}
+
+std::vector<std::string> RecommendedByStatus(const std::string& output) {
+  std::vector<std::string> commands;
+  bool has_command = false;
+  for (const std::string& line : std::vector<std::string>(absl::StrSplit(output, '\n'))) {
+    has_command = has_command && line.starts_with("  ");
+    if (has_command || ListedCommand(line).empty()) continue;
+    commands.push_back(ListedCommand(line));
+    has_command = true;
+  }
+  return commands;
+}
 
 std::vector<std::string> PrintedCommands(const std::string& output) {
   std::vector<std::string> commands;

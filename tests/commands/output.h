@@ -15,6 +15,11 @@ namespace drover::commands {
 // In their order, each once: `drover …`, `docker …` with its line, and requests to the cluster.
 std::vector<std::string> PrintedCommands(const std::string& output);
 
+// The first command in the list that ends the output of a rollout; empty if there is none.
+std::string RecommendedByEnding(const std::string& output);
+// The first command below each item of `drover status`.
+std::vector<std::string> RecommendedByStatus(const std::string& output);
+
 // The rest of the line after the first `label`; no value if there is none.
 std::optional<std::string> TextAfter(const std::string& output, const std::string& label);
 

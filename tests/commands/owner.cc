@@ -1,6 +1,7 @@
 #include "tests/commands/owner.h"
 
 #include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
 
 #include <algorithm>
@@ -15,6 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int kMostCommands = 10;
+constexpr int kFailed = 4, kPaused = 5, kAborted = 7;
 constexpr Millis kBootTime = 15s;
 // No advice can know of a crash that is yet to come.
 constexpr Millis kCrashTime = 90s;
@@ -120,7 +122,31 @@ const Result& Owner::Type(const std::string& command, const std::function<bool()
   }
   if (oracle.MissingDocuments() > 0 && site.cluster.HasManager() && !drover.IsWorking())
     Run("drover status", nullptr);
+  CompareAdvice();
   return last_result;
+}
+
+void Owner::CompareAdvice() {
+  const bool is_status = last_command.starts_with("drover status");
+  const bool has_stopped =
+      last_result.exit == kFailed || last_result.exit == kPaused || last_result.exit == kAborted;
+  recommended_ = has_stopped ? RecommendedByEnding(last_result.output) : "";
+  if (OnlyShows(recommended_)) recommended_.clear();
+  if (!is_status && recommended_.empty()) return;
+  // Past the oracle, whose state is that of the last command.
+  const std::string status =
+      is_status ? last_result.output : drover.Drover(" status", nullptr).output;
+  for (const std::string& command : RecommendedByStatus(status)) {
+    if (OnlyShows(command)) continue;
+    if (recommended_.empty()) {
+      recommended_ = command;
+      continue;
+    }
+    oracle.Judge(Rule::kSameAdvice, command == recommended_,
+                 absl::StrCat("status recommends `", command, "` after `", recommended_, "`"));
+  }
+  if (!is_status && !oracle.violation().empty()) transcript += "\n$ drover status\n" + status;
+  recommended_at_ = Now();
 }
 
 void Owner::CarryOut(const std::string& instruction) {
@@ -169,7 +195,12 @@ void Owner::Follow(const std::string& printed, const std::function<bool()>& duri
       !absl::StrContains(command, " --plan"))
     command += " --continue";
   if (!IsDetour(command) && !absl::StrContains(command, " --yes")) command += " --yes";
+  // Advice is for the state in which it was given.
+  const bool is_recommended = printed == recommended_ && Now() == recommended_at_;
   const Result& result = Type(command, during);
+  if (is_recommended)
+    oracle.Judge(Rule::kAdvice, !IsRefusal(result.exit),
+                 "`" + printed + "` is recommended, and refused");
   oracle.Judge(Rule::kPrinted, result.exit != 1,
                "`" + printed + "` fails: " + result.output.substr(0, result.output.find('\n')));
   const std::vector<std::string> next = PrintedCommands(result.output);
@@ -184,6 +215,11 @@ void Owner::Heal() {
                   [](const auto& build) { return !absl::StrContains(build.first, '-'); });
   }
   drover.Pass(kBootTime);
+}
+
+void Owner::FollowStatus() {
+  Type("drover status");
+  if (!recommended_.empty()) Follow(std::string(recommended_));
 }
 
 void Owner::EndFaults() {

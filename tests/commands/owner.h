@@ -19,6 +19,8 @@ class Owner {
   const Result& Type(const std::string& command, const std::function<bool()>& during = nullptr);
   // Runs or carries out a command that Drover has printed.
   void Follow(const std::string& printed, const std::function<bool()>& during = nullptr);
+  // Runs `drover status`, and then the command that it recommends.
+  void FollowStatus();
   // Ends the faults that are not in a build.
   void Heal();
   // After the last step. Then waits until no rollout runs.
@@ -39,6 +41,11 @@ class Owner {
  private:
   Result Run(const std::string& command, const std::function<bool()>& during);
   void CarryOut(const std::string& instruction);
+  // After a command: finds what it recommends, and compares that with `drover status`.
+  void CompareAdvice();
+
+  std::string recommended_;  // by the last command
+  Time recommended_at_;
 
   std::vector<std::string> left_by_close_;  // requests that the owner has been told to send
   std::vector<std::string> printed_by_close_;

@@ -94,6 +94,8 @@ class Player {
       // Advice is for the state in which it was given.
       printed.empty() ? owner_.Follow("drover status")
                       : owner_.Follow(printed[position % printed.size()], during);
+    } else if (verb == "recommended") {
+      owner_.FollowStatus();
     } else if (verb == "backup") {
       const std::string plan = owner_.drover.PlanBackup(site_.name);
       if (!plan.empty()) owner_.Type("drover apply " + plan + " --yes", during);
