@@ -23,9 +23,10 @@ std::vector<std::string> UndoPromises(const rollout::Plan& plan) {
   return promises;
 }
 
-// A service has no shards.
+// A service has no shards, and a single node has no replicas.
 bool KeepsCopies(const rollout::Plan& plan) {
-  return !plan.OfService() && std::ranges::none_of(plan.checks, [](const auto& check) {
+  if (plan.OfService() || plan.spec.members.size() == 1) return false;
+  return std::ranges::none_of(plan.checks, [](const auto& check) {
     return check.verdict != rollout::Verdict::kPass && Declares(check, &rollout::Check::of_copies);
   });
 }

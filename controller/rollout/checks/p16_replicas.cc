@@ -94,14 +94,9 @@ Finding RunP16(const CheckInput& in) {
                     "restarts",
                 "choose a quiet time; its data is safe in the remote store");
   }
-  const std::string evidence = Evidence(gaps);
-  // A replica would have no node to be on: what is down is the cluster, and P5 asks for that.
-  if (in.stop == nullptr && in.world.cluster.nodes.size() == 1 &&
-      (!in.request.adopt || in.matches.size() == 1)) {
-    if (in.request.accept_downtime) return Warn(evidence, "a replica needs a second node");
-    return Block(evidence,
-                 "this is a single-node cluster; to accept the downtime, add --accept-downtime");
-  }
+  // P5 asks for the downtime.
+  if (in.stop == nullptr && in.world.cluster.nodes.size() == 1 && in.matches.size() == 1)
+    return Pass("a single node holds no replicas");
   return BlockOfGaps(in, gaps);
 }
 

@@ -18,6 +18,8 @@ Finding CheckSoleManager(const CheckInput& in, const std::string& name) {
   }
   const std::string evidence =
       name + " is the only cluster-manager node: the cluster is unavailable while it restarts";
+  // The plan states the downtime.
+  if (in.request.accept_downtime && in.matches.size() == 1) return Pass(evidence);
   if (in.request.accept_downtime)
     return Warn(evidence, "three cluster-manager nodes would avoid this downtime");
   return Block(evidence,

@@ -22,11 +22,14 @@ TEST(P16Test, OneYesIsEnoughForTheDowntimeOfAClustersOnlyNode) {
   world.cluster.nodes.resize(1);
   world.cluster.indices[0].replicas = 0;
   PlanRequest request = testing::UpgradeRequest();
-  const CheckResult blocked = RunOne("P16", world, testing::HealthySpec(), request);
-  ExpectBlocks(blocked, "logs");
-  EXPECT_NE(blocked.remedy.find("--accept-downtime"), std::string::npos) << blocked.remedy;
+  world.cluster.last_committed_config = world.cluster.last_accepted_config = {"id-1"};
+  ClusterSpec spec = testing::HealthySpec();
+  spec.members.resize(1);
+  ExpectPasses(RunOne("P16", world, spec, request), "single node");
+  ExpectBlocks(RunOne("P5", world, spec, request), "unavailable");
   request.accept_downtime = true;
-  ExpectWarns(RunOne("P16", world, testing::HealthySpec(), request), "logs");
+  ExpectPasses(RunOne("P16", world, spec, request), "single node");
+  ExpectPasses(RunOne("P5", world, spec, request), "unavailable");
 }
 
 TEST(P16Test, AmongSeveralNodesTheDowntimeOfTheManagerIsNotTheIndexes) {
