@@ -184,9 +184,12 @@ void OnGoesOn(Engine& e, ClusterState& cluster, const RolloutView& view) {
   cluster.open = cluster.accepted = false;
   ContinueSingle(e);
   cluster.denied_by = view.denied_by;
-  const std::string denied =
-      view.denied_by.empty() ? "" : "approval denied by " + view.denied_by + "; ";
-  e.Put(cluster, Standing::kRolling, paused ? denied + view.reason : "", Wait::kNone,
+  std::string reason = view.reason;
+  if (!view.denied_by.empty()) {
+    const bool says_more = view.operator_pause || view.pause == Pause::kNoReturn;
+    reason = "approval denied by " + view.denied_by + (says_more ? "; " + reason : "");
+  }
+  e.Put(cluster, Standing::kRolling, paused ? reason : "", Wait::kNone,
         paused ? view.pause : Pause::kNone);
   Steer(e, cluster, view);
   if (stays && !cluster.pending)

@@ -264,6 +264,7 @@ void Follower::RecordDenials(Changed* changed) {
     if (!CheckPending(denial.rollout, denial.reason).ok()) continue;
     pb::DenyRolloutRequest request;
     request.set_id(denial.rollout);
+    request.set_by(denial.by);
     pb::DenyRolloutResponse answer;
     // After an error it is still unrecorded, and is tried again.
     Fetch("RolloutService/DenyRollout", request, &answer, "operator/" + denial.by);

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "common/base/printed_commands.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/gate/opening.h"
@@ -192,9 +191,7 @@ void BeginRolling(Engine& e) {
   e.r().resume_phase = Phase::kRolling;
   RequireRecheckIfLate(e);
   if (!asks) return e.Enter(Phase::kRolling);
-  Pause(e,
-        "rules.pause_after: start: nothing has stopped yet" + WhatIsThere(e) +
-            "; to continue, run " + printed::Approve(e.r().id.str()),
+  Pause(e, "the cluster file requires approval before the first node stops" + WhatIsThere(e),
         PauseCause::kRule);
 }
 

@@ -2,7 +2,6 @@
 // (opensearch.md M1 steps 5–9, 15–18).
 #include <algorithm>
 
-#include "common/base/printed_commands.h"
 #include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
@@ -117,10 +116,7 @@ void FinishBatch(Engine& e, const std::vector<int>& batch) {
   TakeRetriesFirst(e);
   if (!EnsureGroup(e)) return;
   if (!pause) return RequireRecheckIfLate(e);
-  Pause(e,
-        "rules.pause_after: " + NamesOf(e, batch) + " done; check it, then run " +
-            printed::Approve(e.r().id.str()),
-        PauseCause::kRule);
+  Pause(e, "the cluster file requires approval after " + NamesOf(e, batch), PauseCause::kRule);
 }
 
 namespace {

@@ -171,6 +171,7 @@ TEST_F(CampaignGatesTest, ADeniedClusterIsApprovedOnlyByName) {
   EXPECT_FALSE(CanAsk(c_, {.request = Request::kApprove, .by = "desk", .wave = 0}).ok());
   Show(0, {.state = State::kPaused, .pause = Pause::kRule, .denied_by = "CHG0043"});
   EXPECT_THAT(Said(), HasSubstr("a asking: approval denied by CHG0043"));
+  EXPECT_EQ(c_.clusters[0].reason, "approval denied by CHG0043");
   EXPECT_THAT(Message(CanAsk(c_, approve)), HasSubstr("--cluster a"));
   approve.cluster = "a";
   EXPECT_TRUE(ApprovesRollout(c_, approve, c_.clusters[0]));

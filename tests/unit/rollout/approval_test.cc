@@ -47,7 +47,8 @@ PlanRequest FullStop() {
 void ExpectAsksAtStart(const Harness& h) {
   ASSERT_EQ(h.rollout().phase, Phase::kPaused) << h.rollout().reason;
   EXPECT_EQ(PauseCauseOf(h.rollout()), PauseCause::kRule);
-  EXPECT_THAT(h.rollout().reason, StartsWith("rules.pause_after: start: nothing has stopped yet"));
+  EXPECT_THAT(h.rollout().reason,
+              StartsWith("the cluster file requires approval before the first"));
   EXPECT_THAT(h.verbs(), Each(StartsWith("PullImage ")));
   EXPECT_EQ(h.most_down, 0U);
   EXPECT_FALSE(HasStopped(h.rollout()));
@@ -203,7 +204,7 @@ TEST(ApprovalFromOutside, APersonsPauseIsNotHiddenByARule) {
   h.Run([&h] { return HasStopped(h.rollout()); });
   h.Ask(Request::kPause);
   h.Run();
-  EXPECT_THAT(h.rollout().reason, HasSubstr("rules.pause_after: os-2 done"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("requires approval after os-2"));
   h.Give(FromOutside());
   EXPECT_EQ(PauseCauseOf(h.rollout()), PauseCause::kOperator);
   h.Ask(Request::kResume);

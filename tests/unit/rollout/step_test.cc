@@ -365,7 +365,7 @@ TEST(StepTest, PauseAfterTheFirstMember) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("pause_after"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("requires approval"));
   EXPECT_EQ(PauseCauseOf(h.rollout()), PauseCause::kRule);
   h.Ask(Request::kApprove);
   h.Run();
