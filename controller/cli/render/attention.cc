@@ -69,7 +69,8 @@ Lines RenderAttention(const v1::GetAttentionResponse& list, const View& view) {
 }
 
 Lines RenderHealthAndAttention(const v1::ListClustersResponse& clusters,
-                               v1::GetAttentionResponse list, const View& view) {
+                               v1::GetAttentionResponse list, const View& view,
+                               const Lines& waits) {
   Lines out;
   int count = 0;
   bool all_serve = true;
@@ -95,8 +96,10 @@ Lines RenderHealthAndAttention(const v1::ListClustersResponse& clusters,
   if (count > kItemsWithDetails)
     out.emplace_back("and " + std::to_string(count - kItemsWithDetails) +
                      " more: drover cluster ls");
+  Append(out, waits);
   // Planned downtime is no item, but no reason for a green line either.
-  if (all_serve || !list.items().empty()) Append(out, RenderAttention(list, view));
+  if ((all_serve && waits.empty()) || !list.items().empty())
+    Append(out, RenderAttention(list, view));
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
+#include "controller/cli/render/member_grid.h"
 #include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
 #include "controller/cli/render/verdict.h"
@@ -19,6 +20,8 @@ namespace {
 // More hosts or clusters than these do not fit one screen.
 constexpr int kMostRows = 10;
 constexpr int kMostLooks = 3;
+// As for the event rollout.waits.
+constexpr Millis kLastingWait{30'000};
 
 bool IsFine(const v1::Host& host) {
   return host.revoked() ||
@@ -169,6 +172,37 @@ void AppendRollouts(Lines& out, const v1::ListRolloutsResponse& rollouts, const 
   if (!last.empty()) Append(out, RenderRollouts(last, view));
 }
 
+// Empty if there is none. A node's wait says more than that of its rollout.
+std::string DescribeLastingWait(const v1::Rollout& rollout, Time now) {
+  const auto lasts = [now](const v1::Wait& wait) {
+    return wait.has_since() && !wait.fixed_length() && now - ToTime(wait.since()) >= kLastingWait;
+  };
+  const std::string& cluster = rollout.cluster();
+  for (const auto* list : {&rollout.members(), &rollout.companions()}) {
+    for (const v1::MemberProgress& node : *list) {
+      if (lasts(node.wait()))
+        return cluster + ": " + MemberName(node.member()) + " " + WaitText(node.wait(), now);
+    }
+  }
+  return lasts(rollout.wait()) ? cluster + " " + WaitText(rollout.wait(), now) : "";
+}
+
+// A wait becomes an item, and so an alert, only near its timeout.
+Lines RenderHeadOfStatus(const StatusData& data, const v1::GetAttentionResponse& list,
+                         const View& view) {
+  Lines waits;
+  int count = 0;
+  for (const v1::Rollout& rollout : data.rollouts.rollouts()) {
+    if (HasEnded(rollout.state()) || rollout.state() == v1::ROLLOUT_STATE_PAUSED ||
+        std::ranges::count(list.items(), rollout.id(), &v1::AttentionItem::rollout_id) > 0)
+      continue;
+    const std::string wait = DescribeLastingWait(rollout, view.now);
+    if (!wait.empty() && ++count <= kMostRows) AppendWrapped(waits, wait, 0, Tone::kBusy, view);
+  }
+  if (count > kMostRows) waits.emplace_back("and " + std::to_string(count - kMostRows) + " more");
+  return RenderHealthAndAttention(data.clusters, list, view, waits);
+}
+
 // Those that have not ended.
 void AppendCampaigns(Lines& out, const v1::ListCampaignsResponse& campaigns, const View& view) {
   v1::ListCampaignsResponse running;
@@ -191,7 +225,7 @@ Lines RenderStatus(const StatusData& data, const View& view) {
     View named = view;
     for (const v1::Rollout& rollout : data.rollouts.rollouts())
       named = WithServiceNames(named, rollout.members());
-    Lines out = RenderHealthAndAttention(data.clusters, *data.attention, named);
+    Lines out = RenderHeadOfStatus(data, *data.attention, named);
     const auto is_silent = [](const v1::Cluster& cluster) {  // from an older controller
       return !cluster.has_verdict() && cluster.health().empty() && !cluster.problem().empty();
     };
@@ -211,7 +245,7 @@ Lines RenderStatus(const StatusData& data, const View& view) {
   }
   if (data.attention) {
     out.emplace_back();
-    Append(out, RenderHealthAndAttention(data.clusters, *data.attention, view));
+    Append(out, RenderHeadOfStatus(data, *data.attention, view));
   } else if (!data.controller.problem().empty()) {
     AppendWrapped(out, data.controller.problem(), 0, Tone::kBad, view);
   }

@@ -11,6 +11,7 @@
 #include "controller/cli/render/short/short_ending.h"
 #include "controller/cli/render/short/step_log.h"
 #include "controller/cli/render/short/wait_log.h"
+#include "controller/cli/render/status.h"
 
 namespace drover::cli {
 namespace {
@@ -105,6 +106,24 @@ TEST_F(FactsTest, AWaitIsPrintedInFullOnlyWhenItChanges) {
   EXPECT_THAT(print("the disk of 697ebfc37982"), HasSubstr("the disk of search"));
   log.Remember({Line("    waits for the agent"), Line("    of h2; this ends when it connects")});
   EXPECT_THAT(print("the agent of h2"), is_short);
+}
+
+TEST_F(FactsTest, StatusNamesAWaitThatLasts) {
+  rollout_.set_state(v1::ROLLOUT_STATE_ROLLING);
+  v1::Wait& wait = *rollout_.mutable_members(0)->mutable_wait();
+  wait.set_reason("a node below the low watermark");
+  wait.mutable_since()->set_seconds(0);
+  StatusData data;
+  data.attention.emplace();
+  *data.rollouts.add_rollouts() = rollout_;
+  const auto all_is_well = HasSubstr("nothing needs attention");
+  EXPECT_THAT(Print(RenderStatus(data, view_), view_), all_is_well);
+  view_.now += Millis(35'000);
+  for (const bool is_short : {false, true}) {
+    data.is_short = is_short;
+    EXPECT_THAT(Print(RenderStatus(data, view_), view_),
+                AllOf(HasSubstr("low watermark"), Not(all_is_well)));
+  }
 }
 
 TEST_F(FactsTest, ANodeHasOneNameOnAllScreens) {
