@@ -114,6 +114,7 @@ StatusOr<Target> Base(const GlobalOptions& options, const Variables& variable) {
   DROVER_ASSIGN_OR_RETURN(const Contexts contexts, LoadContexts(path));
   if (!contexts.current.empty()) return ByName(contexts, contexts.current, path);
   target.address = kDefaultAddress;
+  target.is_default = true;
   return target;
 }
 

@@ -22,6 +22,7 @@ struct Target {
   std::string ca;
   std::string certificate;
   std::string key;
+  bool is_default = false;  // no option, variable or context has chosen the address
 
   bool is_unix() const { return address.rfind("unix:", 0) == 0; }
   // The path of a unix socket.

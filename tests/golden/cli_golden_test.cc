@@ -186,7 +186,9 @@ TEST(Listing, Operators) {
 TEST(Listing, EmptyOnesSayHowToBegin) {
   cli::StatusData data;
   data.address = "unix:///run/drover/control.sock";
-  Expect("cli/status_empty.txt", cli::Print(cli::RenderStatus(data, At(0)), At(0)));
+  View view = At(0);
+  view.in_fleet = true;
+  Expect("cli/status_empty.txt", cli::Print(cli::RenderStatus(data, view), view));
 }
 
 TEST(Listing, OneCluster) {

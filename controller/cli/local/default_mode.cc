@@ -19,12 +19,9 @@ bool IsAbsent(const std::string& path) {
 }  // namespace
 
 bool HasNoController(const Environment& env, const GlobalOptions& options) {
-  if (!options.address.empty() || !options.context.empty() || !options.ca.empty() ||
-      !env.variable("DROVER_ADDRESS").empty())
-    return false;
   const StatusOr<Target> target = ChooseTarget(options, env.variable);
-  return target.ok() && target->address == kDefaultAddress && IsAbsent(target->socket_path()) &&
-         IsAbsent(kEnabledUnit);
+  return target.ok() && target->is_default && options.ca.empty() &&
+         IsAbsent(target->socket_path()) && IsAbsent(kEnabledUnit);
 }
 
 bool IsSingleHost(const Environment& env, const GlobalOptions& options) {

@@ -31,10 +31,15 @@ std::string SudoIfUsed(const Environment& env) {
   return env.is_root && !env.variable("SUDO_USER").empty() ? "sudo " : "";
 }
 
-}  // namespace
-
 std::string ProgramWord(const Environment& env) {
   return ShellWord(env.program.find('/') == std::string::npos ? env.program : env.executable);
+}
+
+}  // namespace
+
+std::string ProgramOn(const Environment& env, const LocalState& state) {
+  if (state.directory == kLocalDirectory) return ProgramWord(env);
+  return kLocalDirectoryVariable + ("=" + ShellWord(state.directory)) + " " + ProgramWord(env);
 }
 
 Hints::Hints(const Environment& env)
@@ -43,17 +48,12 @@ Hints::Hints(const Environment& env)
 }
 
 Hints::Hints(const Environment& env, const LocalState& state)
-    : prefix_(SudoIfUsed(env)),
+    : prefix_(SudoIfUsed(env) + ProgramOn(env, state) + " "),
       mode_option_(HasNoController(env) ? "" : "--local "),
       commands_(env.commands) {
   Replace(std::string(kFleetAgentDirectory) + kBackupsDirectory,
           state.AgentDirectory() + kBackupsDirectory);
-  if (state.directory != kLocalDirectory) {
-    prefix_ += std::string(kLocalDirectoryVariable) + "=" + ShellWord(state.directory) + " ";
-  }
-  prefix_ += ProgramWord(env) + " ";
   if (mode_option_.empty() && prefix_ != kProgramName) Replace(prefix_, prefix_);
-  Replace("start with: drover host add USER@HOST", "start with: " + prefix_ + "status .");
   // There are no units. Any command starts the programs again, or says why they do not start.
   Replace("systemctl status drover-agent", prefix_ + mode_option_ + "status");
   Replace("systemctl status drover-controller", prefix_ + mode_option_ + "status");

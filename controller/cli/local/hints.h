@@ -13,8 +13,8 @@
 
 namespace drover::cli::local {
 
-// The way to run this program from any directory, without sudo: "drover" or its path.
-std::string ProgramWord(const Environment& env);
+// How to run this program on that state from any directory, without sudo.
+std::string ProgramOn(const Environment& env, const LocalState& state);
 
 class Hints {
  public:
@@ -25,7 +25,7 @@ class Hints {
   // Adds a phrase for Rewrite to replace.
   void Replace(const std::string& phrase, const std::string& by) { replacements_[phrase] = by; }
 
-  // `words` follow "drover" and hold a path, so Rewrite does not add --local to them.
+  // `words` follow "drover" and hold a path or --local, so Rewrite does not add --local to them.
   // It also writes them for the words `instead_of`.
   void KeepPathCommand(const std::string& words, const std::string& instead_of = "");
 

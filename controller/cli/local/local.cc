@@ -152,10 +152,7 @@ Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
 
 Status CheckRoot(const Environment& env, const std::vector<std::string>& arguments) {
   if (env.is_root) return OkStatus();
-  std::string command = "sudo ";
-  if (const std::string state = StateOf(env).directory; state != kLocalDirectory)
-    command += std::string(kLocalDirectoryVariable) + "=" + ShellWord(state) + " ";
-  command += ProgramWord(env);
+  std::string command = "sudo " + ProgramOn(env, StateOf(env));
   for (const std::string& word : arguments) command += " " + ShellWord(word);
   return PermissionDenied("single-host mode must run as root, to back up the data volumes: " +
                           command);

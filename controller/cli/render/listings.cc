@@ -82,9 +82,14 @@ Line MemberStateLine(const v1::ClusterMember& member) {
 
 }  // namespace
 
+Lines RenderHowToBegin(const std::string& what, const View& view) {
+  return {
+      Line(what + "; start with: drover " + (view.in_fleet ? "host add USER@HOST" : "status ."))};
+}
+
 Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, const View& view,
                   bool with_revoked) {
-  if (hosts.empty()) return {Line("no host has joined yet; start with: drover host add USER@HOST")};
+  if (hosts.empty()) return RenderHowToBegin("no host has joined yet", view);
   Table table({"HOST", "STATE", "LAST SEEN", "AGENT", "ENGINE", "COMPOSE", "DISK", "PROJECTS"});
   Lines notes;
   size_t hidden = 0;
@@ -157,9 +162,7 @@ Lines RenderHost(const v1::Host& host, const View& view) {
 
 Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clusters,
                      const View& view) {
-  if (clusters.empty()) {
-    return {Line("no cluster is registered yet; start with: drover host add USER@HOST")};
-  }
+  if (clusters.empty()) return RenderHowToBegin("no cluster is registered yet", view);
   const bool labelled = std::any_of(clusters.begin(), clusters.end(),
                                     [](const auto& cluster) { return !cluster.labels().empty(); });
   std::vector<std::string> headers = {"CLUSTER",    "VERSION", "HEALTH", "NODES",

@@ -21,6 +21,8 @@ Lines RenderRollouts(const google::protobuf::RepeatedPtrField<v1::Rollout>& roll
                      const View& view);
 Lines RenderSnapshots(const google::protobuf::RepeatedPtrField<v1::Snapshot>& snapshots,
                       const View& view);
+// For a listing that is empty because Drover knows no host or cluster.
+Lines RenderHowToBegin(const std::string& what, const View& view);
 // "copy", "volume", "snapshot": as it is typed, too.
 std::string LeftoverWord(v1::LeftoverKind kind);
 Lines RenderLeftovers(const google::protobuf::RepeatedPtrField<v1::Leftover>& leftovers,

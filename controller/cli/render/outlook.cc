@@ -8,6 +8,7 @@
 
 #include "common/base/words.h"
 #include "controller/cli/render/format.h"
+#include "controller/cli/render/listings.h"
 #include "controller/cli/render/table.h"
 #include "controller/cli/render/text.h"
 
@@ -178,9 +179,7 @@ void SortOutlooks(v1::CheckClustersResponse& response) {
 
 Lines RenderOutlooks(const v1::CheckClustersResponse& response, const OutlookTable& table,
                      const View& view) {
-  if (response.clusters().empty()) {
-    return {Line("no clusters yet; start with: drover host add USER@HOST")};
-  }
+  if (response.clusters().empty()) return RenderHowToBegin("no clusters yet", view);
   std::vector<std::string> headers = {"CLUSTER", "VERSION", "TO " + table.to_version, "WHY"};
   if (table.plans) headers.insert(headers.end() - 1, "PLAN");
   Table rows(headers);
