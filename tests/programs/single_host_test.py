@@ -140,7 +140,8 @@ class SingleHostTest(unittest.TestCase):
         self.expect(["host", "ls"], 1, "fleet.sock", DROVER_ADDRESS=f"unix://{self.home}/fleet.sock")
         self.expect(["cluster", "ls"], 0, f"start with: DROVER_LOCAL_DIR={self.state} {BIN}/drover status .")
         self.expect(["rollout", "ls"], 0, f"sudo DROVER_LOCAL_DIR={self.state} {BIN}/drover plan NAME", SUDO_USER="-")
-        for for_fleet in (["token", "ls"], ["upgrade", "--all", "--to", "patch", "--dry-run"]):
+        self.expect(["--local", "operator", "ls"], 0, f"with: DROVER_LOCAL_DIR={self.state} {BIN}/drover --local operator create")
+        for for_fleet in (["restart", "--all"], ["token", "ls"], ["upgrade", "--all", "--to", "patch", "--dry-run"]):
             self.expect(for_fleet, 1, "/run/drover/control.sock")
         (self.home / "fleet").mkdir()
         (self.home / "fleet/identity.json").write_text("{}")

@@ -66,6 +66,7 @@ Exit RunHandOver(Session& session, const HandOverArgs& args) {
 
 void AddController(ArgParser& app, Command& selected) {
   ArgParser* group = app.add_subcommand("controller", "Manage controllers that share a database");
+  Declare(group, selected, {.for_fleet = true});
   group->require_subcommand(1);
   const auto args = std::make_shared<HandOverArgs>();
   ArgParser* sub = group->add_subcommand("hand-over", "Make a standby the leader, and wait for it");

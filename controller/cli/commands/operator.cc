@@ -147,6 +147,7 @@ Exit Login(Session& session, const LoginArgs& args) {
 
 void AddOperators(ArgParser& app, Command& selected) {
   ArgParser* group = app.add_subcommand("operator", "Manage client certificates for remote access");
+  Declare(group, selected, {.for_fleet = true});
   group->require_subcommand(1);
   auto args = std::make_shared<OperatorArgs>();
   ArgParser* create =
@@ -169,6 +170,7 @@ void AddOperators(ArgParser& app, Command& selected) {
 
 void AddWeb(ArgParser& app, Command& selected) {
   ArgParser* group = app.add_subcommand("web", "Access the web UI");
+  Declare(group, selected, {.for_fleet = true});
   group->require_subcommand(1);
   auto args = std::make_shared<LoginArgs>();
   ArgParser* login =

@@ -122,6 +122,7 @@ Exit RevokeToken(Session& session, const TokenArgs& args) {
 
 void AddToken(ArgParser& app, Command& selected) {
   ArgParser* group = app.add_subcommand("token", "Manage join tokens for hosts");
+  Declare(group, selected, {.for_fleet = true});
   group->require_subcommand(1);
   auto args = std::make_shared<TokenArgs>();
   ArgParser* create =

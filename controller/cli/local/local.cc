@@ -54,6 +54,7 @@ class Invocation {
         command_(&app.Innermost()),
         needs_(NeedsOf(command_, needs)),
         can_ask_(can_ask),
+        is_in_fleet_group_(NeedsOf(app.ParsedSubcommand(), needs).for_fleet),
         target_(TargetOf(*command_) == nullptr ? "" : TargetOf(*command_)->LastValue()) {
     for (const ArgParser* at = app.ParsedSubcommand(); at != nullptr; at = at->ParsedSubcommand())
       words_.push_back(at->get_name());
@@ -87,8 +88,7 @@ class Invocation {
   }
   bool Repairs(const Inspection& inspection) const {
     // Then the route of an upgrade or restart begins with a repair.
-    const bool may_continue = needs_.path == PathUse::kProject &&
-                              command_->get_option("--continue") != nullptr &&
+    const bool may_continue = UpgradesOrRestarts() &&
                               (Has("--continue") || (can_ask_ && !Has("--yes"))) &&
                               !Has("--unattended") && !Has("--dry-run") && inspection.AllAreDown();
     return ((needs_.down == WhenDown::kRepair || may_continue) && !inspection.nodes.empty()) ||
@@ -96,10 +96,7 @@ class Invocation {
   }
   // A timer or an admin whose controller is missing must not reach the single host instead.
   bool IsForFleet() const {
-    const std::set<std::string> groups = {"token", "operator", "web", "controller"};
-    const bool changes_several = (words_.front() == "upgrade" || words_.front() == "restart") &&
-                                 (Has("--all") || Has("--selector"));
-    return groups.contains(words_.front()) || changes_several;
+    return is_in_fleet_group_ || (UpgradesOrRestarts() && (Has("--all") || Has("--selector")));
   }
   const ArgParser& app() const { return app_; }
   void ReplacePathBy(const std::string& cluster) const {
@@ -117,6 +114,9 @@ class Invocation {
   }
 
  private:
+  bool UpgradesOrRestarts() const {
+    return needs_.path == PathUse::kProject && command_->get_option("--continue") != nullptr;
+  }
   const ArgOption* Find(const std::string& name) const {
     const ArgOption* option = command_->get_option(name);
     return option != nullptr && option->count() > 0 ? option : nullptr;
@@ -125,7 +125,7 @@ class Invocation {
   const ArgParser& app_;
   const ArgParser* command_;
   Needs needs_;
-  bool can_ask_;
+  bool can_ask_, is_in_fleet_group_;
   std::string target_;
   std::vector<std::string> words_;
 };
@@ -426,6 +426,10 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
   mode.asks_for_password = command.needs().asks_for_password;
   for (const char* name : {"rollback ", "repair "}) {
     if (!mode.path.empty()) mode.hints.KeepPathCommand(name + ShellWord(mode.path));
+  }
+  for (const auto& [group, declared] : needs) {
+    const std::string name = group->get_name() + " ";
+    if (declared.for_fleet) mode.hints.KeepPathCommand("--local " + name, name);
   }
   bool is_down = false;
   const StatusOr<Exit> exit = RunLocally(env, options, command, mode, run, &is_down);

@@ -42,6 +42,7 @@ struct Needs {
   // Runs without a controller, before the path is inspected. A result ends the command.
   std::function<std::optional<Exit>(Session&)> before = nullptr;
   bool asks_for_password = true;  // false: it uses one only if a file has it
+  bool for_fleet = false;         // of a group of commands: they never imply single-host mode
 };
 
 // A command that is not listed has the defaults.
