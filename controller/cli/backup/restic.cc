@@ -175,20 +175,19 @@ StatusOr<FileLock> LockForRestore(const LocalState& state, const std::string& pr
   return FileLock::Acquire(RestoreLockPath(state, project), FileLock::Mode::kExclusive);
 }
 
-Status CheckNoRestoreRuns(const LocalState& state, const std::string& project) {
-  const std::string path = RestoreLockPath(state, project);
-  if (!IsFile(path)) return OkStatus();
-  Status status = FileLock::Acquire(path, FileLock::Mode::kExclusiveNoWait).status();
-  if (status.code() != StatusCode::kAlreadyExists) return status;
-  return AlreadyExists("another command is restoring project " + project +
-                       "; wait for it to finish");
-}
-
 std::string UnfinishedRestoreMarker(const LocalState& state, const std::string& project) {
   return state.directory + "/restore-" + project + ".unfinished";
 }
 
-Status CheckRestoreIsFinished(const LocalState& state, const std::string& project, bool is_down) {
+Status CheckNoRestoreIsOpen(const LocalState& state, const std::string& project, bool is_restore,
+                            bool is_down) {
+  const std::string lock = RestoreLockPath(state, project);
+  Status status = IsFile(lock) ? FileLock::Acquire(lock, FileLock::Mode::kExclusiveNoWait).status()
+                               : OkStatus();
+  if (status.code() == StatusCode::kAlreadyExists)
+    return AlreadyExists("another command is restoring project " + project +
+                         "; wait for it to finish");
+  if (!status.ok() || is_restore) return status;
   const std::string marker = UnfinishedRestoreMarker(state, project);
   if (!is_down) ::unlink(marker.c_str());
   if (!IsFile(marker)) return OkStatus();

@@ -23,13 +23,14 @@ StatusOr<FileLock> LockBackups(const LocalState& state, const std::string& proje
 
 // Held while a restore downloads and replaces the project's data, which is not part of a rollout.
 StatusOr<FileLock> LockForRestore(const LocalState& state, const std::string& project);
-Status CheckNoRestoreRuns(const LocalState& state, const std::string& project);
 
 // A file that exists from the moment a restore stops the nodes until its repair starts.
 std::string UnfinishedRestoreMarker(const LocalState& state, const std::string& project);
-// Fails while that file exists and a node is down: a plain repair would start partly restored data,
-// or a copy that writes to the original's repositories. Removes the file once all nodes run.
-Status CheckRestoreIsFinished(const LocalState& state, const std::string& project, bool is_down);
+// Fails while a restore runs. Except for another restore, it also fails while that file exists and
+// a node is down: a plain repair would start partly restored data, or a copy that writes to the
+// original's repositories. Removes the file once all nodes run.
+Status CheckNoRestoreIsOpen(const LocalState& state, const std::string& project, bool is_restore,
+                            bool is_down);
 
 // Runs the `step` of the request in the directory named `scratch`, and shows its progress.
 StatusOr<nlohmann::json> CallRestic(Session& session, const ResticArgs& args,

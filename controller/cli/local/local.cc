@@ -318,10 +318,9 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   DROVER_ASSIGN_OR_RETURN(const Inspection inspection,
                           CheckHost(env, options, mode.state, variables, command, is_down));
   for (const std::string& project : inspection.Projects()) {
-    DROVER_RETURN_IF_ERROR(CheckNoRestoreRuns(mode.state, project));
-    if (!command.needs().before)
-      DROVER_RETURN_IF_ERROR(
-          CheckRestoreIsFinished(mode.state, project, !inspection.DescribeDown(path).empty()));
+    DROVER_RETURN_IF_ERROR(CheckNoRestoreIsOpen(mode.state, project,
+                                                command.needs().before != nullptr,
+                                                !inspection.DescribeDown(path).empty()));
   }
   DROVER_ASSIGN_OR_RETURN(const FileLock client, RegisterClient(mode.state));
   // `drover-agent join` may have held the lock.
