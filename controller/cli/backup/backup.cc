@@ -52,10 +52,8 @@ Status CheckResticRepository(Session& session, const ResticArgs& args) {
                 Tone::kDim);
   if (status.code() != StatusCode::kFailedPrecondition) return status;
   return Unavailable("cannot use the restic repository: " + Message(status) +
-                     "\nNo node was stopped. " +
-                     (Message(status).find("already locked") == std::string::npos
-                          ? "Check its location, password and free space"
-                          : "Try again once that restic command has ended"));
+                     "\nNo node was stopped. Check its location, password and free space, and that "
+                     "no other restic command uses it");
 }
 
 // The newest that is still on this host. It has no name if there is none.
