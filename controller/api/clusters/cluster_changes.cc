@@ -8,6 +8,7 @@
 #include "controller/driver/open_times.h"
 #include "controller/opensearch/http/connection_settings.h"
 #include "controller/rollout/planning/batches.h"
+#include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/windows.h"
 
@@ -16,10 +17,6 @@ namespace {
 
 // A file as lines: key as it is written → value. Lists whose order has a meaning are one value.
 using Flat = std::map<std::string, std::string>;
-
-std::string Place(const rollout::MemberSpec& member) {
-  return member.host + "/" + member.project + "/" + member.service;
-}
 
 void FlattenRules(const rollout::Rules& rules, Flat* flat) {
   (*flat)["rules.max_unavailable"] = rollout::DescribeMost(rules);

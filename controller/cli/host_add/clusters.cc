@@ -109,6 +109,11 @@ class ClusterRegistrar {
     }
   }
 
+  static bool Reaches(const v1::TryClusterAccessResponse& answer) {
+    const local::AccessError error(answer.access_error(), answer.access_fault());
+    return error.text.empty() || error.IsOfLogin();
+  }
+
   // The owner's file may verify certificates, which discovery does not.
   StatusOr<local::AccessError> TryLoginOf(const ClusterFile* known, SeenCluster& cluster,
                                           const std::string& user,
@@ -121,8 +126,7 @@ class ClusterRegistrar {
     if (!file.client_certificate.empty()) {
       DROVER_ASSIGN_OR_RETURN(const ClusterFile plain, file.WithAdminCertificate("", ""));
       DROVER_ASSIGN_OR_RETURN(const auto answer, TryAccess(session_, plain));
-      local::AccessError error(answer.access_error(), answer.access_fault());
-      if (error.text.empty() || error.IsOfLogin()) return error;
+      if (Reaches(answer)) return local::AccessError(answer.access_error(), answer.access_fault());
     }
     DROVER_ASSIGN_OR_RETURN(const v1::TryClusterAccessResponse answer, TryAccess(session_, file));
     return local::AccessError(answer.access_error(), answer.access_fault());
@@ -229,16 +233,12 @@ class ClusterRegistrar {
   // It is sent with every request, so one that has expired or cannot be read cuts Drover off.
   Status ReplaceBrokenCertificate(const ClusterFile& known, ClusterResult& result) {
     if (known.client_certificate.empty()) return OkStatus();
-    const auto reaches = [](const v1::TryClusterAccessResponse& answer) {
-      return answer.access_error().empty() ||
-             local::AccessError(answer.access_error(), answer.access_fault()).IsOfLogin();
-    };
     // An older controller cannot try.
     const auto with = TryAccess(session_, known);
-    if (!with.ok() || reaches(*with)) return OkStatus();
+    if (!with.ok() || Reaches(*with)) return OkStatus();
     DROVER_ASSIGN_OR_RETURN(const ClusterFile plain, known.WithAdminCertificate("", ""));
     DROVER_ASSIGN_OR_RETURN(const auto without, TryAccess(session_, plain));
-    if (!reaches(without) && options_.admin.certificate.empty()) return OkStatus();
+    if (!Reaches(without) && options_.admin.certificate.empty()) return OkStatus();
     session_.Say(
         "The stored certificate of " + known.name + " does not work: " + with->access_error(),
         Tone::kWarn);

@@ -168,9 +168,7 @@ void AdviseOnDashboards(const rollout::ClusterSpec& spec, const rollout::World& 
     if (!mismatch.only_patch) report->Advise({mismatch.text + ". To fix it:", mismatch.command});
   }
   for (const rollout::DashboardsFault& fault : rollout::FindDashboardsFaults(spec, world))
-    report->Advise(
-        {fault.summary + (fault.cause.empty() ? "" : ": " + fault.cause) + ". " + fault.remedy,
-         fault.command});
+    report->Advise({fault.Text() + ". " + fault.remedy, fault.command});
 }
 
 // Starting its nodes would not bring the data back.

@@ -184,9 +184,10 @@ bool PlanIfAllStart(fleet::Agents& agents, rollout::Plan plan, const rollout::Wo
 Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rollout::World& world,
                     const std::optional<rollout::Version>& upgrade, RepairReport* report) {
   RepairSearch search(agents, draft, report);
+  const bool keeps_version = rollout::KeepsOwnVersion(report->nodes, upgrade, draft.request);
   for (const DiagnosedNode& node : report->nodes) {
     if (!upgrade || node.service.built || draft.spec.external_files) continue;
-    if (!node.down && rollout::KeepsOwnVersion(report->nodes, upgrade, draft.request)) continue;
+    if (!node.down && keeps_version) continue;
     if (node.data_version > upgrade) {
       return FailedPrecondition(node.facts().version + " has written the data of " + node.name +
                                 ", and OpenSearch cannot be downgraded to " + upgrade->ToString());

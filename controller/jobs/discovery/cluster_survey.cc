@@ -27,24 +27,24 @@ struct Tried {
   std::vector<std::array<std::string, 2>> places;  // each with HTTP and with HTTPS
   EndpointView best;
   Access access = Access::kSilent;
-  int relevance = 0;
 };
 
 // The error with the wrong scheme would hide that of the right one.
 int RelevanceOf(const NodeContainer& node, const EndpointView& answer) {
   using rollout::AccessFault;
-  if (answer.error.empty() || answer.fault >= AccessFault::kNoManager) return 2;
+  if (answer.error.empty() || !answer.cluster_uuid.empty() ||
+      answer.fault >= AccessFault::kNoManager)
+    return 2;
   const bool is_expected = rollout::IsTlsEndpoint(answer.url) == (GuessScheme(node) == "https");
   return is_expected && answer.fault == AccessFault::kOther ? 1 : 0;
 }
 
 void Keep(const EndpointView& answer, Tried* tried) {
   const Access access = AccessOf(*tried->node, answer);
-  const int relevance = RelevanceOf(*tried->node, answer);
   if (!tried->best.url.empty() &&
-      std::pair(access, relevance) <= std::pair(tried->access, tried->relevance))
+      std::pair(access, RelevanceOf(*tried->node, answer)) <=
+          std::pair(tried->access, RelevanceOf(*tried->node, tried->best)))
     return;
-  tried->relevance = relevance;
   tried->best = answer;
   tried->access = access;
   if (access == Access::kSilent && answer.error.empty()) {

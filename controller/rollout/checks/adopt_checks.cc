@@ -117,15 +117,12 @@ Finding Soften(const CheckInput& in, const std::string& id, Finding finding) {
 
 CheckResult DescribeAdopted(const SnapshotView& snapshot) {
   const SnapshotOrigin& origin = *snapshot.origin;
-  CheckResult result;
-  result.id = "A1";
-  result.title = "Interrupted upgrade";
-  result.verdict = Verdict::kWarn;
-  result.evidence = "snapshot " + snapshot.name + " (SUCCESS, " + FormatTime(snapshot.ended_at) +
-                    ") of rollout " + origin.rollout + ": " + origin.from_version + " → " +
-                    origin.to_version + Shown(origin.settings);
-  result.remedy = "it remains the backup, and no new snapshot is taken";
-  return result;
+  const std::string evidence = "snapshot " + snapshot.name + " (SUCCESS, " +
+                               FormatTime(snapshot.ended_at) + ") of rollout " + origin.rollout +
+                               ": " + origin.from_version + " → " + origin.to_version +
+                               Shown(origin.settings);
+  return Judge({.id = "A1", .title = "Interrupted upgrade", .repeat = Repeat::kOnce},
+               Warn(evidence, "it remains the backup, and no new snapshot is taken"), {});
 }
 
 }  // namespace drover::rollout

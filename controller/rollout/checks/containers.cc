@@ -57,8 +57,7 @@ Problem OtherImage(const CheckInput& in, const Match& match) {
   if (back != nullptr && !back->error.empty()) return {where + ": " + back->error, kAsTold};
   if (!in.spec.service && FileNamesOlderVersion(service)) {
     return {where + ": " + DescribeFileDowngrade(*match.project, service),
-            "before the next `docker compose up`, change the image back to " + runs +
-                "; if the file comes from Git, commit that"};
+            FileDowngradeRemedy(service)};
   }
   std::string remedy = "change the image in the file back to " + runs +
                        "; if a variable was set only in a shell, add it to " +

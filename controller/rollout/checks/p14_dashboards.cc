@@ -72,9 +72,8 @@ Finding RunP14(const CheckInput& in) {
   std::vector<Problem> faults;
   for (const DashboardsFault& fault : FindDashboardsFaults(in.spec, in.world)) {
     if (fault.is_starting) continue;
-    faults.push_back({fault.summary + (fault.cause.empty() ? "" : ": " + fault.cause),
-                      "fix that first, unless the upgrade is the fix. To see how: " +
-                          printed::Repair(in.spec.name) + " --dry-run"});
+    faults.push_back({fault.Text(), "fix that first, unless the upgrade is the fix. To see how: " +
+                                        printed::Repair(in.spec.name) + " --dry-run"});
   }
   if (!faults.empty()) return WarnOf(faults);
   return Pass("no Dashboards service is incompatible with " + to->ToString() +

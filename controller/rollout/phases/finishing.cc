@@ -165,7 +165,7 @@ void AddFileDowngrades(Engine& e, const World& world) {
     const ServiceView* service = world.Service(node.host, node.project, node.service);
     if (project == nullptr || service == nullptr || !service->container) continue;
     e.r().outcome.push_back("on " + node.host + ", " + DescribeFileDowngrade(*project, *service) +
-                            "; change the image back to " + service->container->image);
+                            "; " + FileDowngradeRemedy(*service));
   }
 }
 
@@ -282,11 +282,12 @@ Flow AwaitInspection(Engine& e, const UnmetGoals& unmet) {
 }
 
 bool FailsForUnmetGoals(Engine& e, const UnmetGoals& unmet) {
-  if (unmet.nodes.empty() && unmet.companions.empty()) return false;
+  if (unmet.nodes.empty() && unmet.companions.empty() && !LacksSnapshotData(e.r())) return false;
   const Plan& plan = e.plan();
   std::string& reason = e.r().reason;
   if (unmet.nodes.empty()) {
-    reason = "every node is done, but " + unmet.companions;
+    reason = unmet.companions.empty() ? "every node was skipped, so the snapshot is not restored"
+                                      : "every node is done, but " + unmet.companions;
   } else if (!unmet.other_image.empty()) {
     reason = "not every node runs the planned image: " + unmet.nodes +
              "; to install it: " + HowToInstall(e, unmet.other_image.front());
@@ -380,10 +381,6 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
     return e.Enter(Phase::kFailed);
   }
   if (FailsForUnmetGoals(e, unmet)) return;
-  if (LacksSnapshotData(e.r())) {
-    e.r().reason = "every node was skipped, so the snapshot is not restored";
-    return e.Enter(Phase::kFailed);
-  }
   if (!left.empty()) {
     e.r().reason = "every node is done, but these companions were skipped: " + left;
     return e.Enter(Phase::kFailed);

@@ -25,15 +25,8 @@
 namespace drover::rollout {
 namespace {
 
-CheckResult Result(const std::string& id, const std::string& title, const Finding& finding) {
-  CheckResult result;
-  result.id = id;
-  result.title = title;
-  result.verdict = finding.verdict;
-  result.evidence = finding.evidence;
-  result.remedy = finding.remedy;
-  result.needs_admin_certificate = finding.needs_admin_certificate;
-  return result;
+CheckResult Result(const char* id, const char* title, const Finding& finding) {
+  return Judge({.id = id, .title = title, .repeat = Repeat::kOnce}, finding, {});
 }
 
 Finding AgentsConnected(const Plan& plan, const World& world) {

@@ -27,6 +27,7 @@ struct DashboardsFault {
   std::string summary, cause;
   std::string remedy, command;  // the first leads to the second
   bool is_starting = false;     // it may yet become ready
+  std::string Text() const { return cause.empty() ? summary : summary + ": " + cause; }
 };
 
 // Of the same services, at `world.at`, for a cluster that answers.

@@ -39,4 +39,9 @@ std::string DescribeFileDowngrade(const ProjectView& project, const ServiceView&
          " has written the data, so the node would not start with this file";
 }
 
+std::string FileDowngradeRemedy(const ServiceView& service) {
+  return "before the next `docker compose up`, change the image back to " +
+         service.container->image + "; if the file comes from Git, commit that";
+}
+
 }  // namespace drover::rollout

@@ -16,6 +16,7 @@ std::vector<MemberSpec> FindFileDowngrades(const ClusterSpec& spec, const World&
 
 // It has the file and line if the agent was asked for an edit of the service.
 std::string DescribeFileDowngrade(const ProjectView& project, const ServiceView& service);
+std::string FileDowngradeRemedy(const ServiceView& service);
 
 }  // namespace drover::rollout
 
