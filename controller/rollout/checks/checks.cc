@@ -189,6 +189,10 @@ std::string Join(const std::vector<std::string>& names, size_t limit) {
   return ListInWords(shown);
 }
 
+bool IsTrue(const std::map<std::string, std::string>& settings, const std::string& name) {
+  return settings.contains(name) && settings.at(name) == "true";
+}
+
 std::string StartedWith(const CheckInput& in, const NodeView& node, const std::string& name) {
   if (const auto it = node.settings.find(name); it != node.settings.end()) return it->second;
   const auto start = in.world.inspection.starts.find(node.id);

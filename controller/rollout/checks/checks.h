@@ -157,6 +157,9 @@ Finding NotCheckedOf(const std::vector<Problem>& problems);
 // "a, b and 3 more": at most `limit` names.
 std::string Join(const std::vector<std::string>& names, size_t limit = 5);
 
+// Whether that setting or variable is "true".
+bool IsTrue(const std::map<std::string, std::string>& settings, const std::string& name);
+
 // What the node was started with; empty where it has no such setting, or did not say.
 std::string StartedWith(const CheckInput& in, const NodeView& node, const std::string& name);
 

@@ -12,11 +12,6 @@ namespace {
 // From this version on the image's start ends without the password (opensearch.md 1.4).
 constexpr Version kAsked{2, 12, 0};
 
-bool IsTrue(const ServiceView& service, const std::string& name) {
-  const auto it = service.environment.find(name);
-  return it != service.environment.end() && it->second == "true";
-}
-
 // With a configuration of its own the image makes no sample certificates.
 bool BringsConfiguration(const ServiceView& service) {
   static const std::string home = PluginFolder().substr(0, PluginFolder().rfind('/'));
@@ -32,8 +27,8 @@ bool AsksForPassword(const Match& match, const Version& to) {
   if (match.node == nullptr || match.service == nullptr || !match.service->container) return false;
   const auto from = ParseVersion(match.node->version);
   if (!from || *from >= kAsked || to < kAsked) return false;
-  return !IsTrue(*match.service, "DISABLE_SECURITY_PLUGIN") &&
-         !IsTrue(*match.service, "DISABLE_INSTALL_DEMO_CONFIG") &&
+  return !IsTrue(match.service->environment, "DISABLE_SECURITY_PLUGIN") &&
+         !IsTrue(match.service->environment, "DISABLE_INSTALL_DEMO_CONFIG") &&
          !BringsConfiguration(*match.service) &&
          !match.service->set_variables.contains(kAdminPassword);
 }
@@ -57,8 +52,9 @@ std::vector<Problem> PasswordsFromShell(const CheckInput& in) {
   for (const Match& match : in.matches) {
     if (match.service == nullptr || !match.service->comparison) continue;
     const ContainerComparison& seen = *match.service->comparison;
-    if (seen.shell_password.empty() || IsTrue(*match.service, "DISABLE_SECURITY_PLUGIN") ||
-        IsTrue(*match.service, "DISABLE_INSTALL_DEMO_CONFIG"))
+    if (seen.shell_password.empty() ||
+        IsTrue(match.service->environment, "DISABLE_SECURITY_PLUGIN") ||
+        IsTrue(match.service->environment, "DISABLE_INSTALL_DEMO_CONFIG"))
       continue;
     problems.push_back(
         {match.Name() + ": only a shell has set " + seen.shell_password +

@@ -10,11 +10,6 @@
 namespace drover::rollout {
 namespace {
 
-bool IsSet(const IndexView& index, const std::string& block) {
-  const auto it = index.settings.find("index.blocks." + block);
-  return it != index.settings.end() && it->second == "true";
-}
-
 // Whether the cluster makes an ordinary index of it again when it is asked to: its primary needs a
 // data node, and a block of its settings refuses the call.
 bool CanBeScaled(const ClusterObservation& cluster, const std::string& name) {
@@ -22,8 +17,9 @@ bool CanBeScaled(const ClusterObservation& cluster, const std::string& name) {
                                     [](const NodeView& node) { return node.HoldsData(); });
   return has_node &&
          std::any_of(cluster.indices.begin(), cluster.indices.end(), [&](const IndexView& index) {
-           return index.name == name && index.open && !IsSet(index, "read_only") &&
-                  !IsSet(index, "metadata");
+           return index.name == name && index.open &&
+                  !IsTrue(index.settings, "index.blocks.read_only") &&
+                  !IsTrue(index.settings, "index.blocks.metadata");
          });
 }
 

@@ -35,11 +35,6 @@ std::string WithoutSlash(std::string path) {
   return path;
 }
 
-bool IsSet(const std::map<std::string, std::string>& settings, const std::string& name) {
-  const auto found = settings.find(name);
-  return found != settings.end() && found->second == "true";
-}
-
 std::string Setup(const CheckInput& in) { return "drover snapshot setup " + in.spec.name; }
 
 // What makes every snapshot in the repository one that is no way back, wherever it lies. One that
@@ -50,13 +45,13 @@ std::optional<Finding> Unfit(const CheckInput& in, const std::string& name,
   const std::string another =
       "in the cluster file, set a repository that only this cluster writes to: " + Setup(in) +
       " prints the steps";
-  if (type == "url" || IsSet(settings, "readonly")) {
+  if (type == "url" || IsTrue(settings, "readonly")) {
     return Block("repository " + name + " is " +
                      (type == "url" ? "of type url, which is read-only" : "registered read-only"),
                  another);
   }
   for (const char* shallow : {"remote_store_index_shallow_copy", "shallow_snapshot_v2"}) {
-    if (!IsSet(settings, shallow)) continue;
+    if (!IsTrue(settings, shallow)) continue;
     return Block("repository " + name + " takes shallow snapshots (" + shallow +
                      "): they only reference the remote store, and are lost with it",
                  another);

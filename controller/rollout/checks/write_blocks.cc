@@ -7,19 +7,15 @@
 namespace drover::rollout {
 
 Problem WriteBlocks(const ClusterObservation& cluster) {
-  const auto is_set = [](const std::map<std::string, std::string>& settings, const char* name) {
-    const auto found = settings.find(name);
-    return found != settings.end() && found->second == "true";
-  };
   std::vector<std::string> blocks, indexes;
   for (const char* name : {"cluster.blocks.create_index", "cluster.blocks.read_only",
                            "cluster.blocks.read_only_allow_delete"}) {
-    if (is_set(cluster.persistent_settings, name) || is_set(cluster.transient_settings, name)) {
+    if (IsTrue(cluster.persistent_settings, name) || IsTrue(cluster.transient_settings, name)) {
       blocks.emplace_back(name);
     }
   }
   for (const IndexView& index : cluster.indices) {
-    if (is_set(index.settings, "index.blocks.read_only_allow_delete"))
+    if (IsTrue(index.settings, "index.blocks.read_only_allow_delete"))
       indexes.push_back(index.name);
   }
   if (!indexes.empty()) blocks.push_back("the flood-stage block on " + Join(indexes));

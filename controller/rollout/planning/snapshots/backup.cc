@@ -137,8 +137,7 @@ Status CheckOwnBackup(const PlanRequest& request) {
 std::vector<std::string> RemoteBackedIndexes(const ClusterObservation& cluster) {
   std::vector<std::string> names;
   for (const IndexView& index : cluster.indices) {
-    const auto enabled = index.settings.find("index.remote_store.enabled");
-    if (enabled != index.settings.end() && enabled->second == "true") names.push_back(index.name);
+    if (IsTrue(index.settings, "index.remote_store.enabled")) names.push_back(index.name);
   }
   return names;
 }

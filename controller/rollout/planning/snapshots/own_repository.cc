@@ -99,8 +99,7 @@ std::vector<std::string> NotVerifiedBy(const std::vector<NodeView>& nodes,
 }
 
 bool IsReadOnly(const RepositoryView& repository) {
-  const auto setting = repository.settings.find("readonly");
-  return setting != repository.settings.end() && setting->second == "true";
+  return IsTrue(repository.settings, "readonly");
 }
 
 }  // namespace drover::rollout
