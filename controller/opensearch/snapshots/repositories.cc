@@ -144,14 +144,12 @@ StatusOr<std::vector<std::string>> AdaptRestoredRepositories(ClusterApi& api, bo
     const std::string name = "repository " + one.name;
     if (is_copy && std::exchange(wanted.settings["readonly"], "true") != "true") {
       // A registration stays even if its verification fails.
-      const Status registered = api.RegisterRepository(wanted);
+      api.RegisterRepository(wanted).IgnoreError();
       DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView now, api.GetRepository(one.name));
-      sentences.push_back(
-          rollout::IsReadOnly(now)
-              ? name +
-                    " is read-only here; once the original cluster is gone, register it again "
-                    "without \"readonly\""
-              : name + " was not made read-only: " + Message(registered));
+      if (rollout::IsReadOnly(now))  // otherwise CompareWithBackup reports a problem
+        sentences.push_back(name +
+                            " is read-only here; once the original cluster is gone, register it "
+                            "again without \"readonly\"");
     }
     const Status read = is_copy ? OkStatus() : FindSnapshotIn(api, one.name, "");
     if (IsRepositoryDisabled(read)) {
