@@ -117,35 +117,25 @@ std::vector<CheckDefinition> CheckDefinitions() {
   return definitions;
 }
 
-std::vector<std::string> MergeEqualFindings(const std::vector<std::string>& findings) {
-  struct Merged {
-    std::vector<std::string> hosts;
-    std::string rest;  // "/PROJECT/SERVICE: TEXT", or all of a finding without a place
-  };
-  std::vector<Merged> merged;
-  for (const std::string& finding : findings) {
-    const std::string place = finding.substr(0, finding.find(' '));
-    const size_t slash =
-        place.ends_with(':') && std::ranges::count(place, '/') == 2 ? place.find('/') : 0;
-    auto same = std::ranges::find(merged, finding.substr(slash), &Merged::rest);
-    if (same == merged.end()) same = merged.insert(same, {{}, finding.substr(slash)});
-    if (slash > 0) same->hosts.push_back(finding.substr(0, slash));
-  }
+std::vector<std::string> MergeEqualFindings(const std::vector<Problem>& problems) {
+  const auto service = [](const Problem& one) { return one.place.substr(one.place.find('/') + 1); };
   std::vector<std::string> texts;
-  for (const auto& [hosts, rest] : merged) {
-    const size_t colon = rest.find(": ");
-    texts.push_back(hosts.size() < 2
-                        ? Join(hosts) + rest
-                        : rest.substr(1, colon - 1) + " on " + Join(hosts) + rest.substr(colon));
+  for (const Problem& one : problems) {
+    std::vector<std::string> hosts;
+    for (const Problem& other : problems) {
+      if (!one.place.empty() && other.detail == one.detail && service(other) == service(one))
+        hosts.push_back(other.place.substr(0, other.place.find('/')));
+    }
+    const std::string text =
+        hosts.size() < 2 ? one.what : service(one) + " on " + Join(hosts) + ": " + one.detail;
+    if (std::ranges::count(texts, text) == 0) texts.push_back(text);
   }
   return texts;
 }
 
 Finding BlockOf(const std::vector<Problem>& problems) {
-  std::vector<std::string> evidence;
   std::vector<std::string> remedies;
   for (const Problem& problem : problems) {
-    evidence.push_back(problem.what);
     const bool said = std::find(remedies.begin(), remedies.end(), problem.remedy) != remedies.end();
     if (!said && remedies.size() < kMostRemedies) remedies.push_back(problem.remedy);
   }
@@ -156,7 +146,7 @@ Finding BlockOf(const std::vector<Problem>& problems) {
                : remedy.find("\n\n") == std::string::npos ? "; "
                                                           : "\n\n") +
               one;
-  Finding finding = Block(Join(MergeEqualFindings(evidence)), remedy);
+  Finding finding = Block(Join(MergeEqualFindings(problems)), remedy);
   finding.problems = problems;
   return finding;
 }

@@ -49,8 +49,14 @@ struct Problem {
   // Identifies what has the problem, such as an index or a task, for as long as it lasts. A waiver
   // covers the subjects that its plan found, and every problem without one.
   std::string subject = {};
+  std::string place = {}, detail = {};  // the parts of `what`, if ProblemAt made it
   bool empty() const { return what.empty(); }
 };
+
+// `place` is HOST/PROJECT/SERVICE.
+inline Problem ProblemAt(const std::string& place, const std::string& detail, std::string remedy) {
+  return {place + ": " + detail, std::move(remedy), "", place, detail};
+}
 
 // Made by Pass, Warn, Block or NotChecked.
 struct Finding {
@@ -147,9 +153,9 @@ inline Finding Block(std::string evidence, std::string remedy, std::string final
 // The subject for a problem of this index. Indexes that rollovers make from it have the same one.
 std::string SubjectOf(const IndexView& index);
 
-// Blocks with all of them, each with its remedy.
 // Says once what several hosts have in common: "PROJECT/SERVICE on a and b: TEXT".
-std::vector<std::string> MergeEqualFindings(const std::vector<std::string>& findings);
+std::vector<std::string> MergeEqualFindings(const std::vector<Problem>& problems);
+// Blocks with all of them, each with its remedy.
 Finding BlockOf(const std::vector<Problem>& problems);
 Finding WarnOf(const std::vector<Problem>& problems);
 Finding NotCheckedOf(const std::vector<Problem>& problems);

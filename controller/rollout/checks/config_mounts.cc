@@ -82,13 +82,14 @@ Problem IgnoredConfigMounts(const CheckInput& in, const Match& match) {
   }
   if (old_paths.empty()) return {};
   const std::string image = WantedImage(in.request, match.service->image);
-  return {Place(*match.spec) + ": " + image + " ignores the mounts at " +
-              Join(old_paths, kMostMovedMounts) +
-              ", and would use the settings and certificates that are published in the image",
-          "in the Compose file, set the image to " + image + " and move these mounts to " +
-              Join(new_paths, kMostMovedMounts) +
-              "; mount a copy of opensearch.yml that has the new certificate paths; then run: " +
-              printed::Upgrade(in.spec.name, in.request.to_version) + " --from-files"};
+  return ProblemAt(
+      Place(*match.spec),
+      image + " ignores the mounts at " + Join(old_paths, kMostMovedMounts) +
+          ", and would use the settings and certificates that are published in the image",
+      "in the Compose file, set the image to " + image + " and move these mounts to " +
+          Join(new_paths, kMostMovedMounts) +
+          "; mount a copy of opensearch.yml that has the new certificate paths; then run: " +
+          printed::Upgrade(in.spec.name, in.request.to_version) + " --from-files");
 }
 
 }  // namespace drover::rollout

@@ -16,26 +16,28 @@ Problem NotRunning(const CheckInput& in, const Match& match) {
   const ServiceView& service = *match.service;
   const std::string where = Place(*match.spec);
   if (in.spec.service) {
-    return {where + ": its container " +
-                (service.container ? "is " + service.container->state : "does not exist"),
-            "start it first: " + ComposeCommand(match.host) + " up -d " + service.name + " in " +
-                match.project->working_dir + " on " + match.spec->host};
+    return ProblemAt(where,
+                     "its container " +
+                         (service.container ? "is " + service.container->state : "does not exist"),
+                     "start it first: " + ComposeCommand(match.host) + " up -d " + service.name +
+                         " in " + match.project->working_dir + " on " + match.spec->host);
   }
   if (!service.container) {
-    return {
-        where + ": its container does not exist",
+    return ProblemAt(
+        where, "its container does not exist",
         "under members, list the service whose container runs the node (drover cluster discover "
         "finds it). Do not start this service: if the node runs elsewhere, for example in a Swarm "
-        "stack (which Drover does not support), a second node would open its data"};
+        "stack (which Drover does not support), a second node would open its data");
   }
   const ContainerView& container = *service.container;
-  const std::string what = where + ": its container is " + container.state;
+  const std::string what = "its container is " + container.state;
   if (match.node != nullptr) {
-    return {what + ", and its node runs elsewhere",
-            "under members, list the service whose container runs " + match.node->name};
+    return ProblemAt(where, what + ", and its node runs elsewhere",
+                     "under members, list the service whose container runs " + match.node->name);
   }
-  return {what, "find the cause with docker logs " + container.name + " on " + match.spec->host +
-                    ", and get the node to rejoin the cluster first"};
+  return ProblemAt(where, what,
+                   "find the cause with docker logs " + container.name + " on " + match.spec->host +
+                       ", and get the node to rejoin the cluster first");
 }
 
 // A tag that was floating is the version that runs now: a new container is the same again.
@@ -54,10 +56,10 @@ Problem OtherImage(const CheckInput& in, const Match& match) {
   if (runs == service.image || FileIsAhead(in.request, service) || NamesWhatRuns(match)) return {};
   const std::string where = Place(*match.spec);
   const ImageEdit* back = match.project->Edit(service.name, runs);
-  if (back != nullptr && !back->error.empty()) return {where + ": " + back->error, kAsTold};
+  if (back != nullptr && !back->error.empty()) return ProblemAt(where, back->error, kAsTold);
   if (!in.spec.service && FileNamesOlderVersion(service)) {
-    return {where + ": " + DescribeFileDowngrade(*match.project, service),
-            FileDowngradeRemedy(service)};
+    return ProblemAt(where, DescribeFileDowngrade(*match.project, service),
+                     FileDowngradeRemedy(service));
   }
   std::string remedy = "change the image in the file back to " + runs +
                        "; if a variable was set only in a shell, add it to " +
@@ -66,7 +68,8 @@ Problem OtherImage(const CheckInput& in, const Match& match) {
                 ? "Restarting with the current file would upgrade the node"
                 : "The upgrade itself writes the new image";
   remedy += ". To roll out what the file names: " + printed::UpgradeFromFiles(in.spec.name);
-  return {where + ": the file says " + service.image + ", the container runs " + runs, remedy};
+  return ProblemAt(where, "the file says " + service.image + ", the container runs " + runs,
+                   remedy);
 }
 
 }  // namespace
@@ -74,7 +77,7 @@ Problem OtherImage(const CheckInput& in, const Match& match) {
 Problem ContainerProblem(const CheckInput& in, const Match& match) {
   const ServiceView& service = *match.service;
   const std::string where = Place(*match.spec);
-  if (!service.error.empty()) return {where + ": " + service.error, kAsTold};
+  if (!service.error.empty()) return ProblemAt(where, service.error, kAsTold);
   // The upgrade that is adopted stopped it, and its file may name either image.
   const bool stopped = in.request.adopt && match.node == nullptr;
   if (stopped) return DenialProblem(*match.project, where);
@@ -88,11 +91,9 @@ Problem ContainerProblem(const CheckInput& in, const Match& match) {
     Problem tag = other.empty() ? TagProblem(in, match) : Problem();
     const ServicePlace place{match.spec->host, match.spec->project, service.name};
     Problem edit = EditProblem(in, place, WantedImage(in.request, service.image));
-    if (service.built && !(tag.empty() && edit.empty())) {
-      return {edit.empty() ? tag.what : edit.what, BuildRemedy(in, match)};
-    }
-    if (!tag.empty()) return tag;
-    if (!edit.empty()) return edit;
+    Problem& first = tag.empty() || (service.built && !edit.empty()) ? edit : tag;
+    if (service.built) first.remedy = BuildRemedy(in, match);
+    if (!first.empty()) return first;
   }
   return other.empty() ? DenialProblem(*match.project, where) : other;
 }

@@ -33,15 +33,16 @@ Problem VersionProblem(const CheckInput& in, const Match& match) {
     return {image + " is version " + version + ", and a restart stays at " + target,
             printed::Upgrade(in.spec.name, version, image)};
   }
-  const std::string what = Place(*match.spec) + ": its files name " + version;
+  const std::string where = Place(*match.spec), what = "its files name " + version;
   const Match* other = OtherNaming(in, match, [&](const Match& one) {
     return VersionInTag(in.spec, one, one.service->image) == target;
   });
   if (other != nullptr) {
-    return {what + ", those of " + Place(*other->spec) + " name " + target, kDeliverFiles};
+    return ProblemAt(where, what + ", those of " + Place(*other->spec) + " name " + target,
+                     kDeliverFiles);
   }
-  return {what + ", not " + target,
-          "Drover does not edit these files: change the image there, or omit --to"};
+  return ProblemAt(where, what + ", not " + target,
+                   "Drover does not edit these files: change the image there, or omit --to");
 }
 
 Problem DigestProblem(const CheckInput& in, const Match& match) {
@@ -53,9 +54,10 @@ Problem DigestProblem(const CheckInput& in, const Match& match) {
            named.digest != own.digest;
   });
   if (other == nullptr) return {};
-  return {Place(*match.spec) + ": its files name " + image + ", those of " + Place(*other->spec) +
-              " name " + other->service->image,
-          kDeliverFiles};
+  return ProblemAt(Place(*match.spec),
+                   "its files name " + image + ", those of " + Place(*other->spec) + " name " +
+                       other->service->image,
+                   kDeliverFiles);
 }
 
 }  // namespace
@@ -64,17 +66,17 @@ Problem LocalImageProblem(const HostView& host, const ProjectView& project,
                           const ServiceView& service) {
   const std::string where = ServicePlace{host.name, project.name, service.name}.Text();
   if (service.built && service.image_id.empty()) {
-    return {where + ": its image " + service.image + " has not been built",
-            ComposeCommand(&host) + " build " + service.name + " in " + project.working_dir +
-                " on " + host.name};
+    return ProblemAt(where, "its image " + service.image + " has not been built",
+                     ComposeCommand(&host) + " build " + service.name + " in " +
+                         project.working_dir + " on " + host.name);
   }
   // An older agent would pull a name that was built here, or start whatever the files name.
   const bool too_old =
       !host.capabilities.contains(capability::kGuardedRecreate) ||
       (TagHasMoved(service) && !host.capabilities.contains(capability::kLocalImages));
   if (!too_old) return {};
-  return {where + ": the agent is too old to roll out " + service.image + " from its files",
-          "upgrade drover-agent on " + host.name};
+  return ProblemAt(where, "the agent is too old to roll out " + service.image + " from its files",
+                   "upgrade drover-agent on " + host.name);
 }
 
 Problem FileTargetProblem(const CheckInput& in, const Match& match) {
@@ -82,8 +84,8 @@ Problem FileTargetProblem(const CheckInput& in, const Match& match) {
   if (!in.request.from_files) return {};
   const std::string& image = match.service->image;
   if (!in.request.image.empty() && in.request.image != image) {
-    return {Place(*match.spec) + ": its files name " + image + ", not " + in.request.image,
-            "Drover does not edit these files: change the image there, or omit --image"};
+    return ProblemAt(Place(*match.spec), "its files name " + image + ", not " + in.request.image,
+                     "Drover does not edit these files: change the image there, or omit --image");
   }
   if (Problem digest = DigestProblem(in, match); !digest.empty()) return digest;
   return LocalImageProblem(*match.host, *match.project, *match.service);

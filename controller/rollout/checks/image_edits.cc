@@ -81,21 +81,22 @@ Problem TagProblem(const CheckInput& in, const Match& match) {
   if (match.node == nullptr) return {};
   if (FileIsAhead(in.request, *match.service)) return {};
   const std::string& present = match.service->image;
-  const std::string where = Place(*match.spec) + ": the image " + present;
+  const std::string where = Place(*match.spec), what = "the image " + present;
   if (!ParseImage(present).digest.empty()) {
-    return {where + " is pinned by its digest", PinnedRemedy(in, match, present)};
+    return ProblemAt(where, what + " is pinned by its digest", PinnedRemedy(in, match, present));
   }
   if (is_named || KindOfTag(present, match.node->version) != TagKind::kOther) return {};
-  return {where + " is not tagged with the running version (" + match.node->version + ")",
-          "specify the full image reference: --image " + ParseImage(present).repository + ":TAG" +
-              kWhatToIs};
+  return ProblemAt(where,
+                   what + " is not tagged with the running version (" + match.node->version + ")",
+                   "specify the full image reference: --image " + ParseImage(present).repository +
+                       ":TAG" + kWhatToIs);
 }
 
 Problem EditProblem(const CheckInput& in, const ServicePlace& place, const std::string& wanted) {
   const ProjectView* project = in.world.Project(place.host, place.project);
   const ImageEdit* edit = project == nullptr ? nullptr : project->Edit(place.service, wanted);
   if (edit == nullptr) return {};
-  if (!edit->error.empty()) return {place.Text() + ": " + edit->error, kAsTold};
+  if (!edit->error.empty()) return ProblemAt(place.Text(), edit->error, kAsTold);
   const Sharers sharers = SharersOf(in.spec, in.request, in.world, place, wanted);
   return sharers.strangers.empty() ? Problem() : StrangerProblem(in, place, *edit, sharers);
 }
@@ -104,9 +105,9 @@ Problem EditProblem(const CheckInput& in, const ServicePlace& place, const std::
 Problem DenialProblem(const ProjectView& project, const std::string& where) {
   if (project.denials.empty()) return {};
   const std::string& denial = project.denials.front();
-  return {where + ": " + denial, project.denied_by_policy
-                                     ? "ask the host's administrator to allow it in that file"
-                                     : kAsTold};
+  return ProblemAt(
+      where, denial,
+      project.denied_by_policy ? "ask the host's administrator to allow it in that file" : kAsTold);
 }
 
 }  // namespace drover::rollout

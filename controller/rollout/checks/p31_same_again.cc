@@ -69,8 +69,8 @@ void JudgeKeptContainer(const CheckInput& in, Match match, const std::vector<std
                         RecreateFindings* found) {
   if (match.service->containers > 1) {
     found->harms.push_back(
-        {Place(*match.spec) + ": it has several containers, and only one would start again",
-         "define a separate service for each container in the Compose file"});
+        ProblemAt(Place(*match.spec), "it has several containers, and only one would start again",
+                  "define a separate service for each container in the Compose file"));
   }
   ServiceView service = *match.service;
   std::erase_if(service.differences,
@@ -91,18 +91,19 @@ void LookAtContainer(const CheckInput& in, const Match& match, const std::vector
   if (KeepsContainer(in.request, match)) return JudgeKeptContainer(in, match, data, found);
   for (const Problem& problem : {SeveralContainers(match), HiddenProgram(in, match)}) {
     if (problem.empty() || data.empty()) continue;
-    found->harms.push_back({Place(*match.spec) + ": " + problem.what, problem.remedy});
+    found->harms.push_back(ProblemAt(Place(*match.spec), problem.what, problem.remedy));
   }
   JudgeDifferences(in, match, data, found);
   const std::string& variable = match.service->image_variable;
   if (variable.empty()) return;
-  const std::string what = Place(*match.spec) + ": only a shell sets its tag, " + variable;
+  const std::string where = Place(*match.spec), what = "only a shell sets its tag, " + variable;
   const std::string move = "move it from your shell to " + match.project->working_dir + "/.env";
   if (in.request.from_files) {
-    found->harms.push_back({what + ", so its files name no image", move});
+    found->harms.push_back(ProblemAt(where, what + ", so its files name no image", move));
   } else if (in.request.HasTarget()) {
-    found->changes.push_back({what + ", so Drover writes the new tag in place of the variable",
-                              "to keep the variable, " + move});
+    found->changes.push_back(
+        ProblemAt(where, what + ", so Drover writes the new tag in place of the variable",
+                  "to keep the variable, " + move));
   }
 }
 
@@ -115,11 +116,12 @@ void LookAtService(const CheckInput& in, const MemberSpec& place,
 
 // Everything is listed, the worst first: a waiver must not hide the rest.
 Finding Summarize(const PlanRequest& request, const RecreateFindings& found) {
-  std::vector<std::string> evidence, remedies;
+  std::vector<Problem> evidence;
+  std::vector<std::string> remedies;
   std::string remedy;
   for (const auto* problems : {&found.harms, &found.losses, &found.unknown, &found.changes}) {
     for (const Problem& problem : *problems) {
-      evidence.push_back(problem.what);
+      evidence.push_back(problem);
       if (evidence.size() > kMostDifferences || std::ranges::count(remedies, problem.remedy) > 0)
         continue;
       remedies.push_back(problem.remedy);

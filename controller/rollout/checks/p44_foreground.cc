@@ -12,13 +12,14 @@ Finding RunP44(const CheckInput& in) {
     if (!comparison) {
       unknown.push_back(NotCompared(match));
     } else if (!comparison->foreground_pids.empty()) {
-      attached.push_back(
-          {Place(*match.spec) + ": compose up runs in the foreground (process " +
-               std::to_string(comparison->foreground_pids.front()) +
-               "); when the container stops, it can exit and take the whole project down",
-           "run the project detached. In a systemd unit: Type=oneshot, RemainAfterExit=yes, "
-           "ExecStart=docker compose up -d. Switching stops the project once, so change one host "
-           "at a time"});
+      attached.push_back(ProblemAt(
+          Place(*match.spec),
+          "compose up runs in the foreground (process " +
+              std::to_string(comparison->foreground_pids.front()) +
+              "); when the container stops, it can exit and take the whole project down",
+          "run the project detached. In a systemd unit: Type=oneshot, RemainAfterExit=yes, "
+          "ExecStart=docker compose up -d. Switching stops the project once, so change one host "
+          "at a time"));
     } else if (!comparison->foreground_error.empty()) {
       unknown.push_back({match.spec->host + ": " + comparison->foreground_error,
                          "check with ps that no compose up without -d runs this project"});

@@ -18,12 +18,13 @@ Finding RunP47(const CheckInput& in) {
       retained.push_back(match.Name());
       continue;
     }
-    gone.push_back({Place(*match.spec) + ": the Engine deleted the running image when the tag " +
-                        service.image + " moved",
-                    "to give up the automatic return to it, and accept that a rollback needs a new "
-                    "build or pull of the previous image: "
-                    "--waive P47 --reason TEXT. Next time, before the build: docker tag " +
-                        service.image + " " + WithTag(service.image, "previous")});
+    gone.push_back(
+        ProblemAt(Place(*match.spec),
+                  "the Engine deleted the running image when the tag " + service.image + " moved",
+                  "to give up the automatic return to it, and accept that a rollback needs a new "
+                  "build or pull of the previous image: "
+                  "--waive P47 --reason TEXT. Next time, before the build: docker tag " +
+                      service.image + " " + WithTag(service.image, "previous")));
   }
   if (!gone.empty()) return BlockOf(gone);
   if (retained.empty()) return Pass("no tag of a running image has moved");

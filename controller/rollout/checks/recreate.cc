@@ -63,7 +63,7 @@ class DifferenceJudge {
 
  private:
   void Add(std::vector<Problem>* list, const std::string& what, const std::string& remedy) {
-    list->push_back({Place(*match_.spec) + ": " + what, remedy});
+    list->push_back(ProblemAt(Place(*match_.spec), what, remedy));
   }
 
   // In other rollouts P17 judges path.repo.
@@ -212,14 +212,15 @@ void JudgeDifferences(const CheckInput& in, const Match& match,
   for (const Difference& difference : match.service->differences) judge.Take(difference);
   const auto& comparison = match.service->comparison;
   if (!comparison) return found->unknown.push_back(NotCompared(match));
-  const std::string place = Place(*match.spec) + ": ";
+  const std::string place = Place(*match.spec);
   for (const std::string& gap : comparison->gaps) {
-    found->unknown.push_back({place + gap, "fix that on " + match.spec->host + " and check again"});
+    found->unknown.push_back(
+        ProblemAt(place, gap, "fix that on " + match.spec->host + " and check again"));
   }
   for (const std::string& at : comparison->unverified_mounts) {
     (OverlapsAny(at, data) ? found->unknown : found->changes)
-        .push_back(
-            {place + "the agent cannot see which directory is mounted at " + at, kShowHostToAgent});
+        .push_back(ProblemAt(place, "the agent cannot see which directory is mounted at " + at,
+                             kShowHostToAgent));
   }
 }
 

@@ -47,11 +47,9 @@ std::vector<CheckProblem> ProblemsByRemedy(const Finding& finding) {
   std::vector<CheckProblem> grouped;
   for (const Problem& first : finding.problems) {
     if (std::ranges::count(grouped, first.remedy, &CheckProblem::remedy) > 0) continue;
-    std::vector<std::string> evidence;
-    for (const Problem& one : finding.problems) {
-      if (one.remedy == first.remedy) evidence.push_back(one.what);
-    }
-    grouped.push_back({Join(MergeEqualFindings(evidence), evidence.size()), first.remedy});
+    std::vector<Problem> same = finding.problems;
+    std::erase_if(same, [&first](const Problem& one) { return one.remedy != first.remedy; });
+    grouped.push_back({Join(MergeEqualFindings(same), same.size()), first.remedy});
   }
   return grouped.size() > 1 && grouped.size() <= kMostProblems ? grouped
                                                                : std::vector<CheckProblem>();

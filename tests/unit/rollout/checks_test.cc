@@ -33,6 +33,17 @@ TEST(ChecksTest, TheTableIsInTheOrderOfTheNumbers) {
   EXPECT_EQ(AllChecks().size(), static_cast<size_t>(last)) << "no number is missing";
 }
 
+TEST(ChecksTest, AProblemOfOneServiceOnSeveralHostsIsSaidOnce) {
+  EXPECT_THAT(MergeEqualFindings({ProblemAt("h1/p/os", "down", ""),
+                                  ProblemAt("h2/p/ui", "down", ""),
+                                  ProblemAt("h3/p/os", "down", ""),
+                                  ProblemAt("h4/p/os", "full", ""),
+                                  {"a/conf/x: unreadable", ""},
+                                  {"b/conf/x: unreadable", ""}}),
+              ::testing::ElementsAre("p/os on h1 and h3: down", "h2/p/ui: down", "h4/p/os: full",
+                                     "a/conf/x: unreadable", "b/conf/x: unreadable"));
+}
+
 TEST(ChecksTest, EachSaysWhatItIs) {
   for (const CheckDefinition& check : CheckDefinitions()) {
     EXPECT_FALSE(check.title.empty()) << check.id;
