@@ -135,7 +135,7 @@ Questions QuestionsFor(const rollout::ClusterSpec& spec, const ObserveOptions& o
     fleet::ProjectQuestion& question = questions[{member.host, member.project}];
     AskAboutMember(member, *host, options, world.cluster, &question);
     if (options.request.repair || options.data_versions ||
-        (options.preflight && rollout::MayAwaitElection(world)))
+        (options.preflight && rollout::MayAwaitElection(spec, world)))
       question.diagnosed_services.push_back(member.service);
   }
   const bool upgrades = options.request.MovesCompanions() && !options.request.repair;

@@ -63,7 +63,8 @@ bool NeedsInspection(const rollout::ClusterSpec& spec, const rollout::World& wor
          !rollout::UnmatchedNodes(matches, world.cluster).empty();
 }
 
-void InspectMembers(const Parts& parts, const rollout::ClusterSpec& spec, Millis timeout,
+// True if every agent has answered. Logs can take longer, so without them a host's report stays.
+bool InspectMembers(const Parts& parts, const rollout::ClusterSpec& spec, Millis timeout,
                     bool reads_logs, rollout::World* world) {
   std::set<ProjectKey> wanted;
   fleet::ProjectQuestion question{rollout::WantedEnvironment(), {}};
@@ -75,22 +76,16 @@ void InspectMembers(const Parts& parts, const rollout::ClusterSpec& spec, Millis
       wanted, [&parts, &question](const ProjectKey& key, const auto& done) {
         parts.agents->InspectProject(key.first, key.second, question, kInspectTimeout, done);
       });
+  size_t answered = 0;
   for (const auto& [key, answer] : inspections.Await(timeout)) {
-    rollout::ProjectView& project = world->projects[key];
     if (answer.ok()) {
-      project = *answer;
-    } else {
-      project.error = Message(answer.status());
+      world->projects[key] = *answer;
+      ++answered;
+    } else if (!reads_logs) {
+      world->projects[key].error = Message(answer.status());
     }
   }
-}
-
-// In a copy, because the hosts' reports must stay if an agent does not answer in time.
-bool LogsShowLostQuorum(const Parts& parts, const rollout::ClusterSpec& spec,
-                        rollout::World world) {
-  InspectMembers(parts, spec, kInspectTimeout, /*reads_logs=*/true, &world);
-  rollout::FindLostQuorumInLogs(spec, &world);
-  return world.cluster_fault == rollout::AccessFault::kNoManager;
+  return answered == wanted.size();
 }
 
 std::string NodeNameOf(const rollout::Match& match) {
@@ -221,14 +216,14 @@ Look ReadClusterStatus(const Parts& parts, const rollout::ClusterSpec& spec, Dep
   if (!status.ok()) answers = {};
   rollout::World world = ReportedWorld(parts, spec, answers);
   world.cluster_fault = rollout::FaultOf(status);
-  if (world.cluster_fault == rollout::AccessFault::kOverloaded)
-    world.cluster_error = rollout::CauseOf(status);
-  if (!spec.service && rollout::MayAwaitElection(world) && LogsShowLostQuorum(parts, spec, world)) {
-    world.cluster_fault = rollout::AccessFault::kNoManager;
-    status = rollout::WithFault(Unavailable("its nodes log that they have no quorum"),
-                                world.cluster_fault);
-  }
-  if (NeedsInspection(spec, world, depth))
+  if (!status.ok()) world.cluster_error = rollout::CauseOf(status);
+  const bool is_inspected =
+      !spec.service && rollout::MayAwaitElection(spec, world) &&
+      InspectMembers(parts, spec, kInspectTimeout, /*reads_logs=*/true, &world);
+  rollout::FindLostQuorumInLogs(spec, &world);
+  if (world.cluster_fault != rollout::FaultOf(status))
+    status = rollout::WithFault(Unavailable(world.cluster_error), world.cluster_fault);
+  if (!is_inspected && NeedsInspection(spec, world, depth))
     InspectMembers(parts, spec, depth == Depth::kMembers ? kInspectTimeout : kInspectTimeoutOfLists,
                    /*reads_logs=*/false, &world);
   Look look = DescribeStatus(spec, world, depth, answers.write_blocks);

@@ -25,17 +25,20 @@ std::string WhereIs(const DiagnosedNode& node, const std::string& setting) {
   return node.LocationOf(setting).empty() ? "" : " in " + node.LocationOf(setting);
 }
 
-bool LogsShowNoManager(const ClusterSpec& spec, const World& world) {
-  constexpr Millis kFirstElection = std::chrono::minutes(2);
-  bool awaits = false;
-  for (const MemberSpec& member : spec.members) {
-    const ServiceView* service = world.Service(member.host, member.project, member.service);
-    if (service == nullptr || !service->container || service->container->state != "running")
-      continue;
-    if (world.at - service->container->started_at < kFirstElection) return false;
-    awaits = awaits || (service->node != nullptr && health::AwaitsElection(service->node->log));
-  }
-  return awaits;
+const ServiceView* RunningService(const World& world, const MemberSpec& member) {
+  const ServiceView* service = world.Service(member.host, member.project, member.service);
+  const bool runs =
+      service != nullptr && service->container && service->container->state == "running";
+  return runs ? service : nullptr;
+}
+
+// Until then, a node that waits for an election has no fault.
+bool IsFirstElectionOver(const ClusterSpec& spec, const World& world) {
+  return std::ranges::none_of(spec.members, [&world](const MemberSpec& member) {
+    const ServiceView* service = RunningService(world, member);
+    return service != nullptr &&
+           world.at - service->container->started_at < std::chrono::minutes(2);
+  });
 }
 
 }  // namespace
@@ -75,14 +78,20 @@ std::optional<Advice> AdviceForLostQuorum(const DiagnosedNode& node,
       "opensearch-node unsafe-bootstrap, which can lose data."};
 }
 
-bool MayAwaitElection(const World& world) {
-  return !world.cluster_error.empty() && world.cluster_fault == AccessFault::kOther;
+bool MayAwaitElection(const ClusterSpec& spec, const World& world) {
+  return !world.cluster_error.empty() && world.cluster_fault == AccessFault::kOther &&
+         IsFirstElectionOver(spec, world);
 }
 
 void FindLostQuorumInLogs(const ClusterSpec& spec, World* world) {
+  const auto awaits = [world](const MemberSpec& member) {
+    const ServiceView* service = RunningService(*world, member);
+    return service != nullptr && service->node != nullptr &&
+           health::AwaitsElection(service->node->log);
+  };
   // Before its first answer, Drover may not even know that the cluster uses TLS.
   if (world->cluster_error.empty() || world->cluster_fault >= AccessFault::kNoManager ||
-      !LogsShowNoManager(spec, *world))
+      !IsFirstElectionOver(spec, *world) || std::ranges::none_of(spec.members, awaits))
     return;
   world->cluster_fault = AccessFault::kNoManager;
   world->cluster_error.insert(0, "the nodes log that they have no cluster manager; ");

@@ -14,7 +14,7 @@ std::optional<Advice> AdviceForLostQuorum(const DiagnosedNode& node,
                                           const std::vector<std::string>& log);
 
 // The Security plugin before 3.1 hides from requests that no cluster manager is elected.
-bool MayAwaitElection(const World& world);
+bool MayAwaitElection(const ClusterSpec& spec, const World& world);
 // Sets that fault if the log of a running node shows it, well after the last start of any node.
 void FindLostQuorumInLogs(const ClusterSpec& spec, World* world);
 

@@ -349,6 +349,7 @@ TEST_F(RepairTest, OnlyALastingWaitOfThePresentRunShowsThatThereIsNoManager) {
     facts_["h1"]->log = {wait, next};
     World silent = world_;
     silent.cluster_error = "OpenSearch Security not initialized";
+    EXPECT_EQ(MayAwaitElection(HealthySpec(), silent), age > 2);
     FindLostQuorumInLogs(HealthySpec(), &silent);
     return silent.cluster_fault == AccessFault::kNoManager;
   };
