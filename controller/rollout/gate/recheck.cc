@@ -97,7 +97,9 @@ void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
   if (unregistered || (world.way_back && !IsWhole(*world.way_back))) {
     found->blocks.push_back(
         {what + " is no longer in repository " + e.plan().SnapshotRepository(),
-         "bring it back, or start again after " + printed::Abort(e.r().id.str())});
+         NewImageRan(e.r())
+             ? "to continue, bring it back: a new one cannot be restored on the old version"
+             : "bring it back, or start again after " + printed::Abort(e.r().id.str())});
   } else if (world.way_back) {
     found->passes.push_back(what + " exists");
   } else if (!world.way_back_error.empty()) {
@@ -146,10 +148,6 @@ void RecheckHosts(const Engine& e, const World& world, Rechecked* found) {
     if (finding.verdict == Verdict::kBlock)
       found->blocks.push_back({finding.evidence, finding.remedy});
   }
-}
-
-std::string DescribeChange(const Finding& block) {
-  return "R1: changed since the start: " + block.evidence + "; " + block.remedy;
 }
 
 void RecordRecheck(Engine& e, const Finding& finding) {
@@ -205,7 +203,7 @@ RuleVerdict SnapshotStillExists(const StopGate& gate) {
   RecheckSnapshot(gate.e, gate.world, &found);
   if (!found.awaited.empty()) return verdict::Wait{.reasons = found.awaited, .for_recovery = false};
   if (found.blocks.empty()) return verdict::Pass{};
-  return verdict::Pause{DescribeChange(BlockOf(found.blocks))};
+  return verdict::DoFirst{RequireRecheck};
 }
 
 std::vector<Problem> ConflictingSettings(const Engine& e, const ClusterObservation& cluster) {
@@ -240,7 +238,8 @@ bool RecheckHolds(Engine& e, const World& world) {
   if (!found.blocks.empty()) {
     const Finding block = BlockOf(found.blocks);
     RecordRecheck(e, block);
-    const std::string reason = DescribeChange(block);
+    const std::string reason =
+        "R1: changed since the start: " + block.evidence + "; " + block.remedy;
     if (e.plan().request.unattended && !e.plan().undo && !HasStopped(e.r())) {
       e.r().refused = Refused::kCheck;
       BeginRestore(e, Phase::kFailed, reason);

@@ -27,6 +27,7 @@ bool NeedsRecheckAfterAll(Engine& e, const World& world);
 std::vector<Problem> ConflictingSettings(const Engine& e, const ClusterObservation& cluster);
 
 // A rule of the stop gate: each further node on the new version makes the snapshot matter more.
+// If it is gone, R1 becomes due and pauses the rollout.
 RuleVerdict SnapshotStillExists(const StopGate& gate);
 
 // A rule of the stop gate: an unattended rollout repeats the checks before every stop.
