@@ -292,7 +292,7 @@ bool FailsForUnmetGoals(Engine& e, const UnmetGoals& unmet) {
     reason = "not every node runs the planned image: " + unmet.nodes +
              "; to install it: " + HowToInstall(e, unmet.other_image.front());
   } else {
-    reason = (plan.ChangesVersion() ? "not every node runs " + plan.Target()
+    reason = (plan.ChangesVersion() ? "the change to " + plan.Target() + " is incomplete"
                                     : std::string("not every node was restarted")) +
              ": " + unmet.nodes;
   }
