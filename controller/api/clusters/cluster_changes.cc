@@ -163,7 +163,8 @@ Status CheckCredentialFiles(const rollout::ClusterSpec& spec, const std::string&
 std::vector<std::string> Warnings(const rollout::ClusterSpec& spec,
                                   const std::vector<rollout::HostView>& hosts) {
   std::vector<std::string> lines;
-  if (spec.snapshot.repository.empty() && !spec.service) {
+  // A single node is upgraded with a volume backup.
+  if (spec.snapshot.repository.empty() && !spec.service && spec.members.size() > 1) {
     lines.push_back(
         "warning: no snapshot repository is named, which an upgrade needs; see: drover "
         "snapshot setup " +

@@ -50,6 +50,8 @@ TEST(WarningsTest, WhatMayBeWrongButComesAndGoes) {
   EXPECT_NE(lines[2].find("no service 'nothing'"), std::string::npos);
   spec.snapshot.repository.clear();
   EXPECT_NE(Warnings(spec, {})[0].find("drover snapshot setup search"), std::string::npos);
+  spec.members.resize(1);
+  EXPECT_TRUE(Warnings(spec, {TestHost("h1")}).empty());
 }
 
 TEST(CheckCredentialFilesTest, AKeyThatTheControllerCannotReadIsRefused) {
