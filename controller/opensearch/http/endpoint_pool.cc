@@ -69,9 +69,4 @@ void EndpointPool::SetNodeName(size_t endpoint, const std::string& name) {
   memories_[endpoint].node_name = name;
 }
 
-std::string EndpointPool::NodeName(size_t endpoint) const {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  return memories_[endpoint].node_name;
-}
-
 }  // namespace drover::opensearch

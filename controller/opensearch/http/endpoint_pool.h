@@ -38,7 +38,6 @@ class EndpointPool {
 
   // The node that answers there, from GET /.
   void SetNodeName(size_t endpoint, const std::string& name);
-  std::string NodeName(size_t endpoint) const;
 
  private:
   using Moment = std::chrono::steady_clock::time_point;
