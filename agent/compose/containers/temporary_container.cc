@@ -91,6 +91,7 @@ Status RemoveLabelled(Engine* engine, const std::string& label, const std::strin
     // A proxy in front of the Engine may drop the filter.
     const auto own = container.labels.find(label.substr(0, label.find('=')));
     if (own == container.labels.end() || (!except.empty() && own->second == except)) continue;
+    if (label != own->first && label != own->first + "=" + own->second) continue;
     DROVER_RETURN_IF_ERROR(engine->RemoveContainer(container.id));
     LogInfo("compose", "removed the container " + container.name);
   }

@@ -35,7 +35,8 @@ class FakeEngine final : public Engine {
   int logs_read = 0;
   std::string version = "20.10.24";
   bool rootless = false;
-  Status down;         // not OK: the Engine does not answer
+  Status down;  // not OK: the Engine does not answer
+  bool ignores_filters = false;
   Status pull_result;  // not OK: how pulls end
   int streams_opened = 0;
   std::map<std::string, std::vector<std::string>> folders;  // "image folder" → names
@@ -83,7 +84,8 @@ class FakeEngine final : public Engine {
     for (const ContainerDetail& c : containers) {
       bool all = true;
       for (const std::string& label : labels) all = all && HasLabel(c, label);
-      if (all) result.push_back({c.id, c.name, c.image, c.image_id, c.state, c.labels});
+      if (all || ignores_filters)
+        result.push_back({c.id, c.name, c.image, c.image_id, c.state, c.labels});
     }
     return result;
   }

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/trial/trial_memory.h"
 #include "agent/compose/trial/trial_mounts.h"
 #include "common/base/files.h"
@@ -12,6 +13,19 @@ namespace drover::agent {
 namespace {
 
 constexpr uint64_t kGiB = uint64_t{1} << 30;
+
+TEST(TemporaryContainerTest, OnlyThoseWithTheLabelAreRemovedIfAListingIgnoresTheFilter) {
+  FakeEngine engine;
+  engine.ignores_filters = true;
+  engine.containers.emplace_back().id = "owners";
+  for (const char* agent : {"ours", "theirs"}) {
+    engine.containers.emplace_back().id = agent;
+    engine.containers.back().labels["drover.trial"] = agent;
+  }
+  ASSERT_TRUE(RemoveLabelled(&engine, "drover.trial=ours").ok());
+  ASSERT_EQ(engine.containers.size(), 2U);
+  EXPECT_FALSE(engine.InspectContainer("ours").ok());
+}
 
 TEST(TrialMemoryTest, TakesAtMostHalfOfWhatIsAvailable) {
   const TrialMemory limited = FitTrial("-Xmx1g", 2 * kGiB, 8 * kGiB).value();
