@@ -269,6 +269,7 @@ class LongSameHostTest(ResticCase):
         self.add_megabytes("large")
         run(["mount", "-o", "remount,size=2m", self.disk])
         output = self.ends(PROBLEMS, [*BACKUP, *self.options], "only on this host", "may be full")
+        self.ends(0, ["status", "."], "backup to restic has failed", "only on this host")
         run(["mount", "-o", "remount,size=200m", self.disk])
         before = self.snapshot()
         self.kill_upload(signal.SIGKILL)
@@ -281,6 +282,7 @@ class LongSameHostTest(ResticCase):
         os.utime(linked, ns=times)
         self.assertEqual(len(json.loads(self.restic("snapshots", "--json"))), 1)
         self.expect(terminal.paste(self.host, re.search("without another stop: (.*)", output)[1], self.disk, self.variables), 0, "Uploaded")
+        self.assertNotIn("backup to restic has failed", self.ends(0, ["status", "."]))
         self.assertEqual(self.snapshot(), before)
 
     def fail_restores(self):

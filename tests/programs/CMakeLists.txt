@@ -13,10 +13,10 @@ add_test(NAME install_into_prefix
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR})
 set_tests_properties(install_into_prefix join_tokens PROPERTIES LABELS unit TIMEOUT 300)
 
-foreach(name attention guides mail released_database single_host)
+foreach(name attention guides mail released_database restic single_host)
   add_test(NAME ${name}_programs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${PROJECT_BINARY_DIR}/bin)
   set_tests_properties(${name}_programs PROPERTIES LABELS unit TIMEOUT 300)
 endforeach()
 add_test(NAME hook_examples COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/hook_examples_test.py)
 set_tests_properties(hook_examples PROPERTIES LABELS unit TIMEOUT 300)
-set_tests_properties(single_host_programs hook_examples PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(restic_programs single_host_programs hook_examples PROPERTIES SKIP_RETURN_CODE 77)

@@ -37,7 +37,7 @@ class Engine(BaseHTTPRequestHandler):
         pass
 
 
-class SingleHostTest(unittest.TestCase):
+class SingleHostCase(unittest.TestCase):
     def setUp(self):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         self.state, self.project = self.home / "state", self.home / "shop"
@@ -90,6 +90,8 @@ class SingleHostTest(unittest.TestCase):
                 os.kill(pid, signal.SIGKILL)
                 self.wait_for(lambda pid=pid: not any(Path(f"/proc/{pid}/task").glob("*/fd/*")))
 
+
+class SingleHostTest(SingleHostCase):
     def test_a_refusal_names_its_cause_and_creates_nothing(self):
         self.expect(["--local", "status"], 1, "has not been used on this host")
         self.expect(["restart", "./typo"], 1, "./typo does not exist")
