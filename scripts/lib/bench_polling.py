@@ -84,8 +84,11 @@ async def measure(directory: Path, seconds: int, log: TextIO) -> tuple[dict[str,
         await stage.end_hosts()
         stage.fleet.stop()
         server.close()
-    rates = {wait: sum(size for at, size in cluster.sent if began <= at < began + seconds) / seconds / 1000
-             for wait, began in cluster.waits().items()}
+    rates = {}
+    for wait, began in cluster.waits().items():
+        requests = [(at - began, path, size) for at, path, size in cluster.sent if began <= at < began + seconds]
+        log.writelines(f"{wait}: {after:5.1f} s {size:9} bytes {path}\n" for after, path, size in requests)
+        rates[wait] = sum(size for _, _, size in requests) / seconds / 1000
     return rates, int(re.findall(r"VmHWM:\s+(\d+)", status)[0]) * 1024 / 1e6
 
 

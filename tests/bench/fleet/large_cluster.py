@@ -51,7 +51,7 @@ class LargeCluster(PlayedCluster):
         self.seconds = seconds
         self.nodes = {node.name: node for node in (SlowNode(number, version, seconds) for number in range(NODES))}
         self.restarted = None
-        self.sent = []  # (time, bytes)
+        self.sent = []  # (time, path, bytes)
 
     def follow(self, words):
         super().follow(words)
@@ -126,11 +126,11 @@ class LargeCluster(PlayedCluster):
             return 200, {name: {"shards": [shard]} for name in NAMES[:RECOVERIES]}
         return super().answer(method, path, query, body)
 
-    def encode(self, _path, query, status, answer):
+    def encode(self, path, query, status, answer):
         # Exclusions are ignored, which can only make a response larger.
         patterns = [pattern.split(".") for pattern in query.get("filter_path", "").split(",") if pattern[:1] not in ("", "-")]
         if patterns and status < 400:
             answer = filtered(answer, patterns) or {}
         text = json.dumps(answer, separators=(",", ":")).encode()
-        self.sent.append((time.time(), len(text)))
+        self.sent.append((time.time(), path, len(text)))
         return text
