@@ -119,7 +119,10 @@ void AddOpenCampaign(const State& state, const Campaign& campaign, Result* resul
   const pb::Campaign& view = campaign.view;
   const Rows behind = LeftBehind(state, view);
   const auto add = [&](pb::AttentionKind kind, const std::string& predicate, Rows rows) {
-    const std::string reason = rows.empty() ? view.reason() : DescribeRows(rows);
+    std::string reason = rows.empty() ? view.reason() : DescribeRows(rows);
+    if (!rows.empty() && !behind.empty() && rows != behind) {
+      reason += "; " + std::to_string(behind.size()) + " more failed, blocked or unreachable";
+    }
     rows.insert(rows.end(), behind.begin(), behind.end());
     AddCampaign(state, kind, campaign, predicate, reason, rows, result);
   };

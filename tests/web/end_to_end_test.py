@@ -89,6 +89,7 @@ class EndToEndTest(unittest.TestCase):
         self.assertEqual({FAILING}, self.degraded())
         self.expect(1, lambda: self.browser.text(".attention").count(f"drover rollback {FAILING}"))
         self.assertNotIn("drover rollout resume", self.browser.text(".attention"))
+        self.browser.see("3 more failed, blocked or unreachable", ".attention")
         self.picture("overview")
 
     def finish_campaign(self):
