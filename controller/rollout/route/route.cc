@@ -85,6 +85,7 @@ class Router {
     if (open_ == nullptr && failed.empty()) return {.step = RouteStep::kRepair};
     const Nodes stopped = Where([this](const NodeSituation& node) {
       const bool is_kept_down = node.progress != nullptr && AwaitsRollout(node) &&
+                                node.progress->return_step != ReturnStep::kRestored &&
                                 (open_->plan->StopsAll() || node.progress->failure);
       return node.is_down && !node.has_failed && !is_kept_down && !HasFailedOnUpgrade(node);
     });
