@@ -66,6 +66,15 @@ bool IsRunningRollout(const rollout::Rollout& rollout) {
   return !HasEnded(rollout.phase) && rollout.phase != rollout::Phase::kPaused;
 }
 
+// An outage of a whole fleet must not read every history at each health check.
+void FindStepsOfCluster(const jobs::Parts& parts, attention::Cluster* cluster) {
+  cluster->next_steps.Clear();
+  const auto fault = cluster->sample ? cluster->sample->fault : pb::ATTENTION_KIND_UNSPECIFIED;
+  if (fault == pb::ATTENTION_KIND_UNSPECIFIED || HasRunningRollout(*cluster)) return;
+  if (cluster->has_changing_steps || fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS)
+    cluster->next_steps = StepsOfCluster(parts, cluster->spec.name);
+}
+
 Status ReadRejectedPatch(store::RolloutStore& store, const std::string& name,
                          attention::Cluster* cluster) {
   DROVER_ASSIGN_OR_RETURN(const auto rejected, driver::FindRejected(store, name));
@@ -180,7 +189,6 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
     cluster->unfinished_restore.reset();
   }
   cluster->rollouts.clear();
-  cluster->instead_of_repair.Clear();
   cluster->lost_hosts.clear();
   cluster->has_changing_steps = std::ranges::any_of(rollouts, HasChangingSteps);
   for (rollout::Rollout& rollout : rollouts) {
@@ -191,12 +199,13 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
     if (!IsRunningRollout(rollout) && start != rollouts.front().id.str())
       history = driver::LoadHistory(*parts_.rollouts, name, start);
     ToProto(rollout, parts_.clock->Now(), &view, history.ok() ? &*history : nullptr);
-    UpdateNextSteps(parts_, rollout, &view, &cluster->instead_of_repair);
+    UpdateNextSteps(parts_, rollout, &view);
     for (const std::string& host : rollout.lost_hosts)
       cluster->lost_hosts[host] += AdviseOnLostHost(rollout, host);
     view.clear_checks();
     cluster->rollouts.push_back(view);  // a copy does not keep the memory of the checks
   }
+  FindStepsOfCluster(parts_, cluster);
   return OkStatus();
 }
 
@@ -384,6 +393,7 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
     return;
   known.file_downgrade = downgrade;
   known.sample = attention::NextSample(known, seen, parts_.clock->Now());
+  FindStepsOfCluster(parts_, &known);
   known.dashboards_faults = rollout::FindDashboardsFaults(cluster.spec, world);
   if (!seen.version().empty())
     known.dashboards = rollout::FindDashboardsMismatches(cluster.spec, world);

@@ -144,10 +144,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.reason = sample.version;
     if (!cluster.spec.service)
       text.command = printed::Upgrade(cluster.spec.name, NewestVersionIn(sample));
-    if (!cluster.rollouts.empty() && cluster.rollouts.front().kind() == pb::ROLLOUT_KIND_UPGRADE &&
-        cluster.rollouts.front().state() != pb::ROLLOUT_STATE_SUCCEEDED &&
-        cluster.rollouts.front().to_version() == NewestVersionIn(sample))
-      text.next_steps = cluster.rollouts.front().next_steps();
+    text.next_steps = cluster.next_steps;
     severity = pb::SEVERITY_WARNING;
   }
   if (!cluster.spec.service && sample.fault != pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS &&

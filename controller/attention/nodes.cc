@@ -71,6 +71,29 @@ std::string VerdictLine(const Cluster& cluster, const Sample& sample) {
   return sample.verdict ? cluster.spec.name + " " + sample.verdict->text() : "";
 }
 
+bool HasCrashedSinceUpgrade(const Cluster& cluster, const AilingNode& node) {
+  return WasRestartedAfterCrash(node) && ProgressOf(cluster, node) != nullptr &&
+         cluster.rollouts.front().kind() == pb::ROLLOUT_KIND_UPGRADE &&
+         cluster.rollouts.front().state() == pb::ROLLOUT_STATE_SUCCEEDED;
+}
+
+// A node that is stopped or out of reach is no reason for a rollback, and comes first.
+bool BlamesUpgrade(const Cluster& cluster, const Sample& sample) {
+  const auto has_crashed = [&](const AilingNode& node) {
+    return HasCrashedSinceUpgrade(cluster, node);
+  };
+  const auto is_away = [&sample](const AilingNode& node) {
+    return Is(node, health::State::kStopped) ||
+           (Is(node, health::State::kUnknown) && !sample.nodes.empty());
+  };
+  return std::ranges::any_of(sample.ailing, has_crashed) &&
+         std::ranges::none_of(sample.ailing, is_away);
+}
+
+std::string IfImageIsAtFault(const Cluster& cluster) {
+  return "\nIf its image is at fault: " + printed::Restart(cluster.spec.name, "IMAGE");
+}
+
 ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const AilingNode& node) {
   const std::string& name = cluster.spec.name;
   const std::string who = name + ": " + NodeLabel(cluster, node) + " ";
@@ -90,14 +113,12 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
   }
   if (!WasRestartedAfterCrash(node) || ProgressOf(cluster, node) == nullptr) return text;
   const pb::Rollout& last = cluster.rollouts.front();
-  if (node.health.restarts() > 1 && last.has_ended_at())
-    text.reason += "\nIf its image is at fault: " + printed::Restart(name) + " --image IMAGE";
-  if (last.kind() != pb::ROLLOUT_KIND_UPGRADE || last.state() != pb::ROLLOUT_STATE_SUCCEEDED)
-    return text;
+  if (node.health.restarts() > 1 && last.has_ended_at()) text.reason += IfImageIsAtFault(cluster);
+  if (!HasCrashedSinceUpgrade(cluster, node)) return text;
   const uint32_t crashes = node.health.restarts();
   text.summary = who + "has crashed " + Times(std::max(crashes, 1U)) + " since the upgrade to " +
                  last.to_version();
-  text.next_steps = last.next_steps();
+  if (BlamesUpgrade(cluster, sample)) text.next_steps = last.next_steps();
   return text;
 }
 
@@ -150,6 +171,34 @@ std::string DescribeVerdicts(const Cluster& cluster, const Sample& sample) {
   if (count > kMostNodesInReason)
     text += "\nand " + std::to_string(count - kMostNodesInReason) + " more";
   return text;
+}
+
+void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text) {
+  // A repair would find no node to start.
+  const bool is_only_red = cluster.sample &&
+                           cluster.sample->fault == pb::ATTENTION_KIND_CLUSTER_RED &&
+                           CountMissingNodes(cluster, *cluster.sample) == 0;
+  text->command =
+      is_only_red ? printed::Diagnose(cluster.spec.name) : printed::Repair(cluster.spec.name);
+  // The item of that host says what to do.
+  const auto is_gone = [&cluster](const Host& host) {
+    return !host.connected &&
+           std::ranges::count(cluster.spec.members, host.name, &rollout::MemberSpec::host) > 0;
+  };
+  if (std::ranges::any_of(state.hosts, is_gone)) text->command.clear();
+  text->next_steps = cluster.next_steps;
+  if (cluster.rollouts.empty() || !cluster.sample) return;
+  const pb::Rollout& last = cluster.rollouts.front();
+  if (!last.has_ended_at() || BlamesUpgrade(cluster, *cluster.sample))
+    text->next_steps = last.next_steps();
+  // Another repair would start the same image.
+  const auto has_failed_again = [&](const AilingNode& node) {
+    return Is(node, health::State::kFailed) && ProgressOf(cluster, node) != nullptr &&
+           !HasOwnItem(cluster, node);
+  };
+  if (last.repair() && text->next_steps.empty() &&
+      std::ranges::any_of(cluster.sample->ailing, has_failed_again))
+    text->reason += IfImageIsAtFault(cluster);
 }
 
 void AddUnhealthyNodes(const State& state, const Cluster& cluster, const Sample& sample,

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
@@ -297,18 +296,6 @@ bool IsDown(const pb::MemberProgress& node) {
       pb::MEMBER_STATE_SET_IMAGE, pb::MEMBER_STATE_UP,   pb::MEMBER_STATE_JOINED,
       pb::MEMBER_STATE_FAILED};
   return kDown.contains(node.state()) && !node.skipped();
-}
-
-void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text) {
-  text->command = printed::Repair(cluster.spec.name);
-  // The item of that host says what to do.
-  const auto is_gone = [&cluster](const Host& host) {
-    return !host.connected &&
-           std::ranges::count(cluster.spec.members, host.name, &rollout::MemberSpec::host) > 0;
-  };
-  if (std::ranges::any_of(state.hosts, is_gone)) text->command.clear();
-  const bool is_open = !cluster.rollouts.empty() && !cluster.rollouts.front().has_ended_at();
-  text->next_steps = is_open ? cluster.rollouts.front().next_steps() : cluster.instead_of_repair;
 }
 
 void AddRolloutItems(const State& state, Result* result) {

@@ -58,8 +58,8 @@ struct Cluster {
   std::optional<Sample> sample;
   // The newest rollout first, then any older one that is still open.
   std::vector<pb::Rollout> rollouts;
-  // What the route advises for nodes that do not serve, if it would refuse a repair.
-  google::protobuf::RepeatedPtrField<pb::Action> instead_of_repair;
+  // What the route advises for the fault in `sample`. Empty: the usual command for that fault.
+  google::protobuf::RepeatedPtrField<pb::Action> next_steps;
   bool has_changing_steps = false;  // so each health check reads its rollouts again
   std::map<std::string, std::string>
       lost_hosts;  // → what its running rollout advises; may be empty

@@ -10,6 +10,7 @@
 #include "controller/api/convert/actions.h"
 #include "controller/api/convert/costs.h"
 #include "controller/rollout/holds.h"
+#include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/route/next_request.h"
 #include "controller/rollout/route/route.h"
 
@@ -114,6 +115,13 @@ std::vector<Candidate> CandidatesOf(const Rollout& rollout, const rollout::Upgra
   return steps;
 }
 
+// Perhaps only after the end of that upgrade.
+bool HasFailedOnImageOf(const Rollout& upgrade, const NodeSituation& node) {
+  return node.has_failed && upgrade.plan->ChangesVersion() && NewImageRan(upgrade) &&
+         std::ranges::count(upgrade.plan->members, node.image, &rollout::PlannedMember::to_image) >
+             0;
+}
+
 class Adviser {
  public:
   explicit Adviser(const Situation& now) : now_(now) {}
@@ -138,35 +146,84 @@ class Adviser {
       const rollout::Route route = FindRoute(now_, *one.request, "");
       if (route.step == RouteStep::kDecision) {
         AddChoices(route, *one.request, may_refer);
+      } else if (rollout.refused == rollout::Refused::kCheck &&
+                 one.action.purpose() != pb::ACTION_PURPOSE_ROLL_BACK &&
+                 !one.request->image.empty() && now_.Newest()) {
+        AddUpgradeToNewest(*one.request);  // a check has refused that image
       } else if (route.step != RouteStep::kNone) {
-        Add(one.action);
+        Add(one.action, *one.request);
       }
     }
   }
 
-  void AddChoices(const rollout::Route& decision, PlanRequest request, bool may_refer) {
-    if (!decision.lost_host.empty()) AddHostSteps(decision.lost_host);
-    if (!decision.newer_version.empty()) {
-      request.to_version = decision.newer_version;
-      request.image.clear();
-      Add(MakeAction(pb::ACTION_PURPOSE_UPGRADE_REMAINING,
-                     "Goes on with the newest version that a node has run.", CommandFor(request)));
+  void AddStepsOfCluster() {
+    const PlanRequest repair = rollout::RepairRequest(now_.cluster);
+    const Rollout* rollback =
+        now_.emptied ? now_.history->Find(now_.emptied->rollback) : now_.half_replaced;
+    if (const Rollout* first = now_.open != nullptr ? now_.open : rollback)
+      return AddStepsOf(*first, /*may_refer=*/true);
+    const rollout::Route route = FindRoute(now_, repair, "");
+    if (route.step == RouteStep::kDecision) return AddChoices(route, repair, /*may_refer=*/true);
+    const bool is_mixed = now_.Oldest() != now_.Newest();
+    const std::vector<Rollout>& all = now_.history->rollouts();
+    for (const Rollout* one : {all.empty() ? nullptr : &all.front(), now_.upgrade}) {
+      if (!steps_.empty() || one == nullptr || !HasStoppedShort(*one)) continue;
+      const auto has_failed = [one](const NodeSituation& node) {
+        return HasFailedOnImageOf(*one, node);
+      };
+      if (is_mixed || std::ranges::any_of(now_.nodes, has_failed))
+        AddStepsOf(*one, /*may_refer=*/true);
     }
-    const Rollout* other = now_.history->Find(decision.choices_of);
-    if (other != nullptr && may_refer) AddStepsOf(*other, /*may_refer=*/false);
+    PlanRequest upgrade;
+    upgrade.cluster = now_.cluster;
+    if (steps_.empty() && is_mixed && std::ranges::none_of(now_.nodes, &NodeSituation::is_down))
+      AddUpgradeToNewest(upgrade);
   }
 
   ActionList Take() { return std::move(steps_); }
 
  private:
+  void AddUpgradeToNewest(PlanRequest request) {
+    request.to_version = now_.Newest().value_or(rollout::Version()).ToString();
+    request.image.clear();
+    Add(MakeAction(pb::ACTION_PURPOSE_UPGRADE_REMAINING,
+                   "Goes on with the newest version that a node has run.", ""),
+        request);
+  }
+
+  void AddChoices(const rollout::Route& decision, const PlanRequest& request, bool may_refer) {
+    if (!decision.lost_host.empty()) AddHostSteps(decision.lost_host);
+    if (!decision.newer_version.empty()) AddUpgradeToNewest(request);
+    const Rollout* other = now_.history->Find(decision.choices_of);
+    if (other != nullptr && may_refer) AddStepsOf(*other, /*may_refer=*/false);
+  }
+
+  // A version alone does not say what becomes of a tag such as 2.19.4-s3.
+  void Add(pb::Action step, PlanRequest request) {
+    const bool has_suffix = std::ranges::any_of(now_.nodes, [](const NodeSituation& node) {
+      const auto tag = rollout::ParseVersionTag(node.image);
+      return tag && !tag->suffix.empty();
+    });
+    const auto target = rollout::ParseVersion(request.to_version);
+    const auto upgraded = std::ranges::find(now_.nodes, target, &NodeSituation::version);
+    if (has_suffix && target && upgraded != now_.nodes.end() && request.image.empty() &&
+        !request.from_files)
+      request.image = upgraded->image;
+    step.set_command(CommandFor(request));
+    Add(step);
+  }
+
   void Add(const pb::Action& step) {
     if (std::ranges::count(steps_, step.command(), &pb::Action::command) == 0) *steps_.Add() = step;
   }
 
   // Search comes back sooner that way than by another attempt at the rollout.
   [[nodiscard]] bool NeedsRepairFirst(const Rollout& rollout) const {
+    const auto needs_start = [&rollout](const NodeSituation& node) {
+      return node.is_down && !HasFailedOnImageOf(rollout, node);
+    };
     return !rollout.plan->undo && !rollout.plan->request.repair && now_.half_replaced == nullptr &&
-           std::ranges::any_of(now_.nodes, &NodeSituation::is_down) &&
+           std::ranges::any_of(now_.nodes, needs_start) &&
            FindRoute(now_, rollout::RepairRequest(now_.cluster), "").step == RouteStep::kRepair;
   }
 
@@ -201,10 +258,9 @@ ActionList NextSteps(const Rollout& rollout, const Situation& now) {
   return adviser.Take();
 }
 
-ActionList StepsInsteadOfRepair(const Situation& now) {
-  const PlanRequest repair = rollout::RepairRequest(now.cluster);
+ActionList NextSteps(const Situation& now) {
   Adviser adviser(now);
-  adviser.AddChoices(FindRoute(now, repair, ""), repair, /*may_refer=*/true);
+  adviser.AddStepsOfCluster();
   return adviser.Take();
 }
 

@@ -21,8 +21,13 @@ ActionList NextSteps(const rollout::Rollout& rollout, const rollout::UpgradeHist
 // answer to each command now.
 ActionList NextSteps(const rollout::Rollout& rollout, const rollout::Situation& now);
 
-// For nodes that do not serve. Empty unless the route would refuse a repair.
-ActionList StepsInsteadOfRepair(const rollout::Situation& now);
+// For a cluster with mixed versions, or with nodes that do not serve. Empty if a repair comes next.
+ActionList NextSteps(const rollout::Situation& now);
+
+inline bool HasStoppedShort(const rollout::Rollout& rollout) {
+  using enum rollout::Phase;
+  return rollout.phase == kPaused || rollout.phase == kFailed || rollout.phase == kAborted;
+}
 
 }  // namespace drover::api
 

@@ -1,40 +1,53 @@
 #include "controller/api/rollouts/current_steps.h"
 
+#include <functional>
+#include <utility>
+
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/targets.h"
 
 namespace drover::api {
 namespace {
 
-bool HasStoppedShort(const rollout::Rollout& rollout) {
-  using enum rollout::Phase;
-  return rollout.phase == kPaused || rollout.phase == kFailed || rollout.phase == kAborted;
+// Does not call `use` if a read fails.
+void WithSituation(const jobs::Parts& parts, const std::string& cluster,
+                   const std::function<void(const rollout::Situation&)>& use) {
+  const auto spec = parts.coordinator->AppliedFile(cluster);
+  if (!spec || spec->service) return;
+  const auto history = driver::LoadHistory(*parts.rollouts, cluster);
+  if (!history.ok()) return;
+  use(rollout::ReportedSituation(
+      *history, *spec, driver::ReportedWorld(*parts.agents, *spec, "").hosts, parts.clock->Now()));
 }
 
 }  // namespace
 
-// A repair that has succeeded may have left the failed node of an upgrade.
+// A repair that has succeeded may have left an upgrade unfinished.
 bool HasChangingSteps(const rollout::Rollout& rollout) {
   const rollout::Plan& plan = *rollout.plan;
   return !plan.OfService() &&
-         (HasStoppedShort(rollout) ||
-          (plan.request.repair && HasEnded(rollout.phase) && !plan.others.empty()));
+         (HasStoppedShort(rollout) || (plan.request.repair && HasEnded(rollout.phase) &&
+                                       (!plan.others.empty() || !rollout.stack.problems.empty())));
 }
 
 void UpdateNextSteps(const jobs::Parts& parts, const rollout::Rollout& rollout,
-                     control::v1::Rollout* out, ActionList* instead_of_repair) {
+                     control::v1::Rollout* out) {
   if (!HasChangingSteps(rollout)) return;
-  const auto spec = parts.coordinator->AppliedFile(rollout.plan->spec.name);
-  if (!spec) return;
-  const auto history = driver::LoadHistory(*parts.rollouts, spec->name);
-  if (!history.ok() || history->rollouts().empty()) return;
-  const rollout::Situation now = rollout::ReportedSituation(
-      *history, *spec, driver::ReportedWorld(*parts.agents, *spec, "").hosts, parts.clock->Now());
-  const bool is_current = !HasEnded(rollout.phase) ||
-                          history->rollouts().front().id == rollout.id ||
-                          (now.upgrade != nullptr && now.upgrade->id == rollout.id);
-  if (is_current && HasStoppedShort(rollout)) *out->mutable_next_steps() = NextSteps(rollout, now);
-  if (instead_of_repair != nullptr) *instead_of_repair = StepsInsteadOfRepair(now);
+  WithSituation(parts, rollout.plan->spec.name, [&](const rollout::Situation& now) {
+    const rollout::Rollout* stored = now.history->Find(rollout.id.str());
+    if (stored == nullptr ||
+        (stored != now.open && stored != now.upgrade && stored != &now.history->rollouts().front()))
+      return;
+    ActionList steps = HasStoppedShort(rollout) ? NextSteps(rollout, now) : NextSteps(now);
+    if (HasStoppedShort(rollout) || !steps.empty()) *out->mutable_next_steps() = std::move(steps);
+  });
+}
+
+ActionList StepsOfCluster(const jobs::Parts& parts, const std::string& cluster) {
+  ActionList steps;
+  WithSituation(parts, cluster,
+                [&steps](const rollout::Situation& now) { steps = NextSteps(now); });
+  return steps;
 }
 
 }  // namespace drover::api

@@ -7,13 +7,16 @@
 
 namespace drover::api {
 
-// Replaces `out->next_steps` if the rollout has stopped short of its target, and nothing has
-// succeeded it. Asks no host and no cluster. A failed read leaves both outputs as they are.
-void UpdateNextSteps(const jobs::Parts& parts, const rollout::Rollout& rollout,
-                     control::v1::Rollout* out, ActionList* instead_of_repair = nullptr);
-
-// Whether that depends on the state of its nodes.
+// Whether its next steps depend on the state of its nodes.
 bool HasChangingSteps(const rollout::Rollout& rollout);
+
+// Replaces `out->next_steps` of such a rollout, unless another has taken its place or a read fails.
+// Asks no host and no cluster.
+void UpdateNextSteps(const jobs::Parts& parts, const rollout::Rollout& rollout,
+                     control::v1::Rollout* out);
+
+// Those of the cluster as a whole; empty if a read fails.
+ActionList StepsOfCluster(const jobs::Parts& parts, const std::string& cluster);
 
 }  // namespace drover::api
 

@@ -57,13 +57,8 @@ void ReportRepair(Engine& e, const World& world) {
   const ClusterObservation& cluster = world.cluster;
   std::vector<StackProblem>& problems = e.r().stack.problems;
   const auto is_target = [&e](const NodeView& node) { return node.version == e.plan().Target(); };
-  if (!std::ranges::all_of(cluster.nodes, is_target)) {
-    const auto newest = std::ranges::max_element(
-        cluster.nodes, {}, [](const NodeView& node) { return ParseVersion(node.version); });
-    problems.push_back({"the nodes run different versions; to finish their upgrade: " +
-                        printed::Upgrade(e.plan().spec.name) + " --strategy rolling --to " +
-                        newest->version});
-  }
+  if (!std::ranges::all_of(cluster.nodes, is_target))
+    problems.push_back({"the nodes run different versions: their upgrade is not finished"});
   if (const GateVerdict shards = HasRecovered(cluster); !shards.holds) {
     problems.push_back({Join(shards.reasons, 3) + "; for the reason and your choices: " +
                         printed::Repair(e.plan().spec.name)});

@@ -180,7 +180,11 @@ Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& sp
   // Before a later rollout, the owner may have accepted the loss.
   if (newest.plan->undo) situation.emptied = history.FindUnfinishedRestore();
   // A vendor's tag is no version, and a node that has failed may not have opened its data.
-  if (ReleaseOf(*newest.plan) != ParseVersion(newest.plan->Target())) return situation;
+  const auto is_tagged_by_version = [](const Rollout& one) {
+    return !one.plan->members.empty() && VersionOfTag(one.plan->members.back().from_image) ==
+                                             ParseVersion(one.plan->from_version);
+  };
+  if (std::ranges::none_of(history.rollouts(), is_tagged_by_version)) return situation;
   for (NodeSituation& node : situation.nodes) {
     if (!node.version && !node.has_failed) node.version = VersionOfTag(node.image);
   }
