@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include "common/base/printed_commands.h"
 #include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
+#include "controller/model/restart_command.h"
 
 namespace drover::attention {
 namespace {
@@ -189,8 +189,8 @@ void AddInfrastructureItems(const State& state, Result* result) {
     if (!cluster.sample || !cluster.sample->expiring_certificate) continue;
     const pb::NodeCertificate& certificate = *cluster.sample->expiring_certificate;
     AddCertificate("node " + certificate.node() + " in " + name, ToTime(certificate.expires_at()),
-                   state.now, "renew its files, and then restart it", printed::Restart(name),
-                   result)
+                   state.now, "renew its files, and then restart it",
+                   rollout::RestartCommand(cluster.spec), result)
         .add_clusters(name);
   }
   std::set<std::string> targets;

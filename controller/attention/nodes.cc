@@ -7,6 +7,7 @@
 #include "common/health/node_verdict.h"
 #include "controller/attention/rules.h"
 #include "controller/model/display_name.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::attention {
@@ -91,7 +92,7 @@ bool BlamesUpgrade(const Cluster& cluster, const Sample& sample) {
 }
 
 std::string IfImageIsAtFault(const Cluster& cluster) {
-  return "\nIf its image is at fault: " + printed::Restart(cluster.spec.name, "IMAGE");
+  return "\nIf its image is at fault: " + rollout::RestartCommand(cluster.spec, "IMAGE");
 }
 
 ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const AilingNode& node) {
@@ -104,7 +105,7 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
   if (!node.health.root_cause().empty()) text.reason += "\n" + node.health.root_cause();
   if (Is(node, health::Cause::kRejectsRequests)) {
     text.reason += "\n" + rollout::FullHeapRemedy() + " first";
-    text.command = printed::Restart(name);
+    text.command = rollout::RestartCommand(cluster.spec);
     text.purpose = pb::ACTION_PURPOSE_UNSPECIFIED;
   }
   if (Is(node, health::Cause::kDiskFull) || Is(node, health::Cause::kHealthCheck)) {

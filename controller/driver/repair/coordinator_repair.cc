@@ -10,6 +10,7 @@
 #include "controller/driver/repair/disk_advice.h"
 #include "controller/driver/repair/repair_search.h"
 #include "controller/driver/repair/volume_advice.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/health/dependencies.h"
@@ -157,7 +158,7 @@ void AdviseOnCertificates(const rollout::ClusterSpec& spec, const rollout::World
                         (endpoint.node_name.empty() ? endpoint.url : endpoint.node_name) +
                         " expired " + FormatTime(*endpoint.certificate_ends) +
                         ". After you have renewed its files:",
-                    printed::Restart(spec.name)});
+                    rollout::RestartCommand(spec)});
     return;
   }
 }

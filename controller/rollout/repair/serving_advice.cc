@@ -1,9 +1,9 @@
 #include "controller/rollout/repair/serving_advice.h"
 
 #include <algorithm>
-#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "common/health/node_log.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::rollout {
@@ -103,7 +103,7 @@ std::optional<Advice> AdviceForRunningNode(const DiagnosedNode& node, const Clus
     std::string where = node.LocationOf("OPENSEARCH_JAVA_OPTS");
     if (where.empty()) where = node.LocationOf("jvm.options");
     return Advice{node.name + " needs a restart, because " + FullHeapRemedy(where) + ", then run:",
-                  printed::Restart(spec.name)};
+                  RestartCommand(spec)};
   }
   if (world.cluster_fault == AccessFault::kNoManager)
     return AdviceForLostQuorum(node, node.facts().log);
