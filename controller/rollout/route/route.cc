@@ -86,6 +86,7 @@ class Router {
     const Nodes stopped = Where([this](const NodeSituation& node) {
       const bool is_kept_down = node.progress != nullptr && AwaitsRollout(node) &&
                                 node.progress->return_step != ReturnStep::kRestored &&
+                                HasPlannedImages(node) &&
                                 (open_->plan->StopsAll() || node.progress->failure);
       return node.is_down && !node.has_failed && !is_kept_down && !HasFailedOnUpgrade(node);
     });
@@ -241,13 +242,9 @@ class Router {
   [[nodiscard]] bool CanResume() const {
     const auto fits = [this](const NodeSituation& node) {
       if (node.progress == nullptr) return !node.is_down;
-      const bool is_done = node.progress->step == MemberStep::kDone;
-      const auto is_planned = [&](const std::string& image) {
-        return image.empty() || image == node.planned->to_image ||
-               (!is_done && image == node.planned->from_image);
-      };
-      return !node.progress->skipped && (node.has_agent || is_done) && is_planned(node.image) &&
-             is_planned(node.file_image) && (!node.is_down || AwaitsRollout(node));
+      return !node.progress->skipped &&
+             (node.has_agent || node.progress->step == MemberStep::kDone) &&
+             HasPlannedImages(node) && (!node.is_down || AwaitsRollout(node));
     };
     return open_->phase == Phase::kPaused && !Held() && !s_.lacks_snapshot && !NeedsNewWaiver() &&
            std::ranges::all_of(s_.nodes, fits);

@@ -119,6 +119,14 @@ Situation DescribeCluster(const UpgradeHistory& history, const ClusterSpec& spec
 
 }  // namespace
 
+bool HasPlannedImages(const NodeSituation& node) {
+  const auto is_planned = [&node](const std::string& image) {
+    return image.empty() || image == node.planned->to_image ||
+           (node.progress->step != MemberStep::kDone && image == node.planned->from_image);
+  };
+  return is_planned(node.image) && is_planned(node.file_image);
+}
+
 std::optional<Version> Situation::Oldest() const {
   std::optional<Version> oldest;
   for (const NodeSituation& node : nodes) {

@@ -27,6 +27,10 @@ struct NodeSituation {
   const MemberState* progress = nullptr;
 };
 
+// Whether its container and its file have an image that the open rollout expects. It must be in
+// that rollout.
+bool HasPlannedImages(const NodeSituation& node);
+
 // The pointers are into the history, and null if there is no such rollout.
 struct Situation {
   std::string cluster;
