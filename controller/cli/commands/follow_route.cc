@@ -34,7 +34,6 @@ class RouteFollower {
 
  private:
   Exit TakeSteps() {
-    std::set<v1::RouteStep> taken;
     bool has_gone_back = false;
     for (Exit exit = Exit::kOk;; session_.Explain({Line()})) {
       const grpc::Status status =
@@ -50,7 +49,7 @@ class RouteFollower {
       // Only stopped nodes are left to start. Another plan would undo an earlier upgrade.
       if (has_gone_back && (route_.step() != v1::ROUTE_STEP_REPAIR || !IsAllowed())) return exit;
       if (!IsAllowed()) return WithoutConsent();
-      if (route_.is_preliminary() && !taken.insert(route_.step()).second) {
+      if (route_.is_preliminary() && !IsNewStep()) {
         session_.Fail("the last step has not lasted: " + route_.text());
         return exit == Exit::kOk || exit == Exit::kProblems ? Exit::kFailed : exit;
       }
@@ -60,6 +59,14 @@ class RouteFollower {
       if (!route_.is_preliminary() || !LetsContinue(exit)) return exit;
       has_changed_ = has_changed_ || route_.step() != v1::ROUTE_STEP_ATTACH;
     }
+  }
+
+  // Nodes on a faulty build fail one after another, and each may need its repair.
+  bool IsNewStep() {
+    const size_t before = taken_.size();
+    taken_.emplace(route_.step(), "");
+    for (const std::string& node : route_.members()) taken_.emplace(route_.step(), node);
+    return taken_.size() > before;
   }
 
   [[nodiscard]] bool IsRollback() const {
@@ -196,6 +203,7 @@ class RouteFollower {
   const PlanArgs& args_;
   const RoutedCommand& command_;
   v1::FindRouteResponse route_;
+  std::set<std::pair<v1::RouteStep, std::string>> taken_;  // preliminary steps, with their nodes
   bool is_first_ = true, has_changed_ = false;
 };
 
