@@ -46,6 +46,12 @@ Candidate StepBack(pb::Action action, const Rollout& rollout,
   return {action, request};
 }
 
+// The name of a cluster stands for its open rollout.
+Candidate ByName(pb::Action action, const std::string& command) {
+  action.set_command(command);
+  return {action};
+}
+
 std::optional<Candidate> StepOn(const pb::Action& action, const Rollout& rollout) {
   const std::optional<PlanRequest> request = RequestToContinue(*rollout.plan);
   switch (action.purpose()) {
@@ -75,8 +81,10 @@ std::optional<Candidate> StepOn(const pb::Action& action, const Rollout& rollout
     case pb::ACTION_PURPOSE_DIAGNOSE:
       return {{action, rollout::RepairRequest(rollout.plan->spec.name)}};
     case pb::ACTION_PURPOSE_APPROVE:
-    case pb::ACTION_PURPOSE_END_MAINTENANCE:
+      return ByName(action, printed::Approve(rollout.plan->spec.name));
     case pb::ACTION_PURPOSE_WATCH:
+      return ByName(action, printed::Request("watch", rollout.plan->spec.name));
+    case pb::ACTION_PURPOSE_END_MAINTENANCE:
       return {{action}};
     default:
       return std::nullopt;
