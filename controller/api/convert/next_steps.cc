@@ -96,7 +96,9 @@ std::vector<Candidate> CandidatesOf(const Rollout& rollout, const rollout::Upgra
   const Plan& plan = *rollout.plan;
   const bool is_rollback = plan.undo && !plan.Reverts();
   std::optional<Candidate> on, back, abort;
-  bool is_back_first = false;
+  // To override a denial is possible, but not recommended.
+  bool is_back_first = std::ranges::any_of(
+      rollout.holds, [](const rollout::Hold& hold) { return !hold.denied_by.empty(); });
   for (const pb::Action& action : actions) {
     if (action.purpose() == pb::ACTION_PURPOSE_ROLL_BACK) {
       std::optional<Candidate>& step = is_rollback ? on : back;
