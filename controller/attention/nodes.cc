@@ -192,13 +192,16 @@ void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text)
   const pb::Rollout& last = cluster.rollouts.front();
   if (!last.has_ended_at() || BlamesUpgrade(cluster, *cluster.sample))
     text->next_steps = last.next_steps();
-  // Another repair would start the same image.
+  // Another repair would start the same image, and the cleanup of a restart waits for the node
+  // without a limit.
   const auto has_failed_again = [&](const AilingNode& node) {
     return Is(node, health::State::kFailed) && ProgressOf(cluster, node) != nullptr &&
            !HasOwnItem(cluster, node);
   };
-  if (last.repair() && text->next_steps.empty() &&
-      std::ranges::any_of(cluster.sample->ailing, has_failed_again))
+  const bool has_no_other_step = last.repair() ? text->next_steps.empty()
+                                               : last.kind() == pb::ROLLOUT_KIND_RESTART &&
+                                                     last.state() == pb::ROLLOUT_STATE_RESTORING;
+  if (has_no_other_step && std::ranges::any_of(cluster.sample->ailing, has_failed_again))
     text->reason += IfImageIsAtFault(cluster);
 }
 
