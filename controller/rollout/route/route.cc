@@ -276,7 +276,7 @@ class Router {
 
   [[nodiscard]] Route EndingOpen(Route route) const {
     if (open_ == nullptr) return route;
-    route.text = DescribeOpen() + " " + route.text + "The new plan ends it.";
+    route.text = DescribeOpen() + " The new plan ends it. " + route.text;
     return WithConsent(std::move(route));
   }
 
