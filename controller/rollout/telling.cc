@@ -64,8 +64,12 @@ void SayWait(Engine& e, int slot, const Wait& wait) {
   if (wait.ends_when.kind == WaitKind::kOperation || wait.ends_when.kind == WaitKind::kNodeJoins)
     fields["routine"] = "true";
   const std::string who = slot == kOwnSlot ? "" : e.planned(slot).name + " ";
-  e.Say("rollout.waits", who + "waits for " + wait.reason + "; this ends when " + EndsWhen(wait),
-        slot, std::move(fields));
+  std::string text = who + "waits for " + wait.reason + "; this ends when " + EndsWhen(wait);
+  if (wait.until > e.now() && wait.ends_when.kind != WaitKind::kStaysHealthy &&
+      wait.ends_when.kind != WaitKind::kWindow)
+    text += ", or times out in " +
+            FormatDuration(std::chrono::ceil<std::chrono::seconds>(*wait.until - e.now()));
+  e.Say("rollout.waits", text, slot, std::move(fields));
 }
 
 }  // namespace
