@@ -151,7 +151,9 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
       !is_refused && !lacks_file)
     AdviseOnCluster(state, cluster, &text);
   if (sample.fault == pb::ATTENTION_KIND_CLUSTER_NODE_MISSING &&
-      !rollout::IsOnLocalHost(cluster.spec) && MayBeRetired(state, sample))
+      !rollout::IsOnLocalHost(cluster.spec) && MayBeRetired(state, sample) &&
+      std::ranges::count(text.next_steps, printed::UpdateCluster(cluster.spec.name),
+                         &pb::Action::command) == 0)
     text.reason += "\nIf it is gone for good: " + printed::UpdateCluster(cluster.spec.name);
   text.reason += HowToCreateContainers(cluster, sample);
   // The health of a service comes from the agents.

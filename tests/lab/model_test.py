@@ -218,8 +218,8 @@ class CasesTest(ShopCase):
 
     def test_host_that_dies_in_a_roll_takes_three_commands(self):
         upgrade = f"drover upgrade shop --to {NEW} --continue --yes"
-        self.play({"nodes": 3}, [(upgrade, ["interrupt after 1 start", "exit 9"])])
-        host = self.member("upgraded").host
+        self.play({"nodes": 3}, [(upgrade, ["interrupt after 2 starts", "exit 9"])])
+        host = max(self.spec.members, key=lambda member: self.container(member)["State"]["StartedAt"]).host
         self.addCleanup(hosts.start, [host])
         hosts.kill(host)
         wait_until("the controller to miss the host", lambda: host not in drover.connected(), PATIENCE, every=1)

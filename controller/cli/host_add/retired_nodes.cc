@@ -11,35 +11,6 @@
 #include "controller/cli/host_add/cluster_plan.h"
 
 namespace drover::cli::host_add {
-namespace {
-
-bool HasAllCopies(const v1::Cluster& cluster) {
-  const v1::ClusterVerdict& verdict = cluster.verdict();
-  return cluster.health() == "green" ||
-         (cluster.health() == "yellow" && verdict.has_single_copy_shards() &&
-          verdict.single_copy_shards() == 0);
-}
-
-// While the other nodes make progress with replacing the lost copies.
-v1::Cluster AwaitCopies(Session& session, v1::Cluster cluster) {
-  // OpenSearch first waits a minute for the node, and a rollout may have to pause.
-  constexpr Millis kStall = std::chrono::minutes(3), kPoll = std::chrono::seconds(2);
-  const auto may_recover = [&cluster] {
-    return cluster.health() == "yellow" && cluster.nodes_size() > 1 && !HasAllCopies(cluster);
-  };
-  if (may_recover())
-    session.Say("Waiting for " + cluster.name() + " to replace the lost shard copies, or for " +
-                FormatDuration(kStall) + " without progress.");
-  for (Millis stalled{}; may_recover() && stalled < kStall; stalled += kPoll) {
-    session.env().sleep(kPoll);
-    const uint32_t before = cluster.verdict().single_copy_shards();
-    cluster = FetchClusterNow(session, cluster.name()).value_or(cluster);
-    if (cluster.verdict().single_copy_shards() < before) stalled = {};
-  }
-  return cluster;
-}
-
-}  // namespace
 
 StatusOr<std::vector<local::ServiceRef>> FindRetiredServices(Session& session,
                                                              const local::ClusterFile& file) {
@@ -51,7 +22,7 @@ StatusOr<std::vector<local::ServiceRef>> FindRetiredServices(Session& session,
       return host.name() == name && !host.revoked();
     });
   };
-  v1::Cluster cluster = FetchClusterNow(session, file.name).value_or(v1::Cluster());
+  const v1::Cluster cluster = FetchClusterNow(session, file.name).value_or(v1::Cluster());
   std::vector<local::ServiceRef> gone;
   for (const v1::ClusterMember& node : cluster.members()) {
     const v1::MemberRef& place = node.member();
@@ -67,8 +38,13 @@ StatusOr<std::vector<local::ServiceRef>> FindRetiredServices(Session& session,
   }
   const bool has_left =
       std::cmp_less_equal(cluster.nodes_size(), file.members.size() - gone.size());
-  if (!gone.empty() && has_left) cluster = AwaitCopies(session, std::move(cluster));
-  if (!gone.empty() && !(has_left && HasAllCopies(cluster))) {
+  const v1::ClusterVerdict& verdict = cluster.verdict();
+  // A revoked host gives no copies back, and the others may get theirs only once an upgrade ends.
+  const bool are_revoked = std::ranges::none_of(gone, is_enrolled, &local::ServiceRef::host);
+  const bool has_replicas = verdict.has_single_copy_shards() && verdict.single_copy_shards() == 0;
+  const bool has_all_data = cluster.health() == "green" ||
+                            (cluster.health() == "yellow" && (has_replicas || are_revoked));
+  if (!gone.empty() && !(has_left && has_all_data)) {
     session.Say(ListInWords(ServicesNotIn(gone, {})) + " stays in the cluster file, because " +
                     file.name +
                     (cluster.health().empty() ? " does not answer"

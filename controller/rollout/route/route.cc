@@ -155,8 +155,10 @@ class Router {
       return node.is_down && !node.has_failed && !AwaitsRollout(node);
     });
     const bool is_same = IsSame();
-    if (is_same && open_->phase != Phase::kRestoring &&
-        (is_ending || (stopped.empty() && !NeedsNewWaiver())))
+    // The revocation of a lost host has asked for the pause, and the owner now wants to go on.
+    const bool only_follows =
+        is_ending ? open_->lost_hosts.empty() : stopped.empty() && !NeedsNewWaiver();
+    if (is_same && open_->phase != Phase::kRestoring && only_follows)
       return {.step = RouteStep::kAttach, .text = DescribeOpen()};
     if (open_->plan->request.drain) return *Held();
     const bool is_repair = open_->plan->request.repair;
