@@ -31,11 +31,13 @@ std::string ObstacleWithout(const Engine& e, int left_out, const World& world, b
     if (i == left_out || node == nullptr || e.member(i).skipped || IsDone(e, i, world)) continue;
     const GateVerdict gate = MayStopNow(e, {i}, cluster);
     if (gate.holds) continue;
-    if (!gate.loses_quorum || !VoteToMove(e, cluster, {node->id}).empty()) {
+    const bool has_two = std::ranges::count_if(cluster.nodes, &NodeView::ManagerEligible) == 2;
+    // Once the third one is removed, the vote moves between the other two.
+    const bool will_move = has_two && is_removed && !e.member(left_out).skipped;
+    if (!gate.loses_quorum || will_move || !VoteToMove(e, cluster, {node->id}).empty()) {
       if (gate.loses_quorum && gate.reasons.size() == 1) continue;
       return e.planned(i).name + " cannot stop: " + gate.reasons.front();
     }
-    const bool has_two = std::ranges::count_if(cluster.nodes, &NodeView::ManagerEligible) == 2;
     return e.planned(i).name + " can stop only with " + (has_two ? "a third" : "another") +
            " cluster manager; add one that runs " + e.plan().Target() +
            ", and list it in the cluster file";
@@ -80,10 +82,6 @@ void NoteSkipObstacles(Engine& e, const World& world, std::vector<std::string>* 
       continue;
     const std::string obstacle = ObstacleWithout(e, i, world, /*is_removed=*/true);
     if (!obstacle.empty()) outcome->push_back("without " + node.name + ", " + obstacle);
-    if (is_left_out || e.plan().undo) continue;
-    outcome->push_back("if " + node.host +
-                       " is gone for good: " + (obstacle.empty() ? "" : "fix that first, ") +
-                       "remove " + node.name + " from the cluster file, and resume");
   }
 }
 

@@ -18,9 +18,12 @@ bool HasRole(const PlannedMember& member, const char* role) { return Contains(me
 
 // Of a cluster with more managers no vote has to be moved. An adopted member that is down has no
 // roles that are known.
-bool HasMoreManagers(const Plan& plan) {
-  return std::count_if(plan.members.begin(), plan.members.end(), IsManager) +
-             std::count_if(plan.others.begin(), plan.others.end(), IsManager) >
+bool HasMoreManagers(const Rollout& rollout) {
+  const auto counts = [&rollout](const PlannedMember& node) {
+    return IsManager(node) && !rollout.WasRemoved(node);
+  };
+  return std::ranges::count_if(rollout.plan->members, counts) +
+             std::ranges::count_if(rollout.plan->others, counts) >
          2;
 }
 
@@ -36,7 +39,7 @@ bool MayBeManager(const PlannedMember& member) {
 
 std::string VoteToMove(const Engine& e, const ClusterObservation& cluster,
                        const std::set<std::string>& stopping) {
-  if (HasMoreManagers(e.plan())) return "";
+  if (HasMoreManagers(e.r())) return "";
   std::string from;
   int to = 0;
   for (const NodeView& node : cluster.nodes) {
@@ -87,7 +90,7 @@ void ClearExclusions(Engine& e) {
 }
 
 bool MarkLateExclusions(Engine& e, const ClusterObservation& cluster) {
-  if (HasMoreManagers(e.plan()) || e.r().attempts >= kMaxAttempts) return false;
+  if (HasMoreManagers(e.r()) || e.r().attempts >= kMaxAttempts) return false;
   bool late = false;
   // None was there before (P5).
   std::set<std::string> ours;
