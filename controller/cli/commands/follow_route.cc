@@ -113,7 +113,14 @@ class RouteFollower {
   // Scripts rely on these exit codes.
   Exit WithoutConsent() {
     if (IsRollback() || command_.request.repair()) return command_.plan(nullptr, is_first_);
-    if (route_.step() == v1::ROUTE_STEP_PAUSE) return Attach();
+    if (route_.step() == v1::ROUTE_STEP_PAUSE) {
+      if (!args_.waive.checks.empty())
+        session_.Say(
+            "The running rollout does not get this waiver. To pause it and make a new plan: " +
+                command_.typed + " --continue --yes",
+            Tone::kWarn);
+      return Attach();
+    }
     const bool shows_pause = session_.local() != nullptr && route_.step() == v1::ROUTE_STEP_RESUME;
     const Exit exit =
         shows_pause ? local::Attach(session_, args_, /*is_on_route=*/true).value_or(Exit::kRefused)
