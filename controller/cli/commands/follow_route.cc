@@ -119,6 +119,7 @@ class RouteFollower {
             "The running rollout does not get this waiver. To pause it and make a new plan: " +
                 command_.typed + " --continue --yes",
             Tone::kWarn);
+      route_.set_is_preliminary(false);  // no step follows
       return Attach();
     }
     const bool shows_pause = session_.local() != nullptr && route_.step() == v1::ROUTE_STEP_RESUME;
