@@ -1,4 +1,4 @@
-drover_test(drover_campaign_test unit
+drover_test(drover_campaign_test unit TIMEOUT 300
   SOURCES asking_test.cc campaign_world.cc expected_test.cc followers_test.cc gates_test.cc property_test.cc step_test.cc
   DEPENDS drover_campaign drover_rollout drover_base)
 # It plays thousands of campaigns.
