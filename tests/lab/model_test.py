@@ -117,9 +117,11 @@ class CasesTest(ShopCase):
             self.exit, self.output = command.end()
         print(f"\n$ {line}\n{self.output}exit {self.exit}", file=sys.stderr)
 
+    def rollouts(self):
+        return json.loads(drover.cli("rollout", "ls", "-o", "json").stdout)["rollouts"]
+
     def states(self):
-        rollouts = json.loads(drover.cli("rollout", "ls", "-o", "json").stdout)["rollouts"]
-        return {rollout["state"].removeprefix("ROLLOUT_STATE_") for rollout in rollouts}
+        return {rollout["state"].removeprefix("ROLLOUT_STATE_") for rollout in self.rollouts()}
 
     def member(self, name):
         if name == "upgraded":
@@ -148,6 +150,9 @@ class CasesTest(ShopCase):
                 wait_until("the rollout", lambda: self.states() <= RESTING, PATIENCE, every=1)
             case ["write", count]:
                 self.write(int(count))
+            case ["delete", "snapshots"]:
+                for rollout in self.rollouts():
+                    drover.cli("snapshot", "delete", NAME, f"drover-{rollout['id']}", "--yes")
             case ["stop", node]:
                 hosts.compose(self.member(node).host, NAME, "stop")
                 wait_until("Drover's verdict", lambda: "ROLLING" not in self.states(), PATIENCE, every=1)

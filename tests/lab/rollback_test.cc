@@ -138,46 +138,6 @@ TEST_F(LongRollbackTest, TierThreeAfterItsEnd) {
   ExpectLeftoversRemovedByName();
 }
 
-// The new image has opened no volume: the way back is an abort, and nothing is touched.
-TEST_F(LongRollbackTest, TierZeroBeforeAMemberStops) {
-  ASSERT_NO_FATAL_FAILURE(Bring("back", "2.17.1", {"2.19.1"}, {"--style", "mixed"}));
-  ASSERT_NO_FATAL_FAILURE(Begin("2.19.1"));
-  feed().Await("SNAPSHOTTING", State("SNAPSHOTTING"));
-  Drover({"rollout", "pause", id_});
-  EXPECT_EQ(AwaitEnd(id_), 5);
-  EXPECT_THAT(Show(), HasSubstr("abort, the old image starts again, no loss"));
-  const Outcome back = Drover({"rollout", "rollback", id_, "--yes"});
-  EXPECT_THAT(back.Text(), AllOf(HasSubstr("opened no volume"), HasSubstr("No data is lost")));
-  EXPECT_EQ(back.exit_code, 7);
-  ExpectBack("2.17.1", 0, true);
-}
-
-TEST_F(LongRollbackTest, TierThreeFromTheMiddleOfARoll) {
-  ASSERT_NO_FATAL_FAILURE(BringPausing());
-  Watch();
-  HoldClients();
-  const Outcome upgrade = Drover({"upgrade", name(), "--to", "2.19.1", "--yes"});
-  ASSERT_EQ(upgrade.exit_code, 5) << upgrade.out << upgrade.err;
-  id_ = Rollouts()[0].value("id", "");
-  EXPECT_THAT(RollBack({"--tier", "3"}), HasSubstr("loses what was written since"));
-  ExpectKept({.version = "2.17.1",
-              .stops = {{"os-1", -1}, {"os-2", -1}, {"os-3", -1}},
-              .is_one_rollout = false,
-              .serves_always = false});
-}
-
-// Somebody has deleted it: then a cluster that serves is not taken down for an empty one.
-TEST_F(LongRollbackTest, TierThreeWhoseSnapshotIsGoneIsRefused) {
-  ASSERT_NO_FATAL_FAILURE(Bring("back", "2.17.1", {"2.19.1"}, {"--style", "mixed"}));
-  const Outcome upgrade = Drover({"upgrade", name(), "--to", "2.19.1", "--yes"});
-  ASSERT_EQ(upgrade.exit_code, 0) << upgrade.Text();
-  id_ = Rollouts()[0].value("id", "");
-  const Outcome removed = Drover({"snapshot", "delete", name(), "drover-" + id_, "--yes"});
-  ASSERT_EQ(removed.exit_code, 0) << removed.Text();
-  const Outcome refused = ExpectUntouchedBy({"rollout", "rollback", id_, "--yes"}, 2);
-  EXPECT_THAT(refused.Text(), AllOf(HasSubstr("B4"), HasSubstr("gone")));
-}
-
 TEST_F(LongRollbackTest, TierOneWithTheControllerKilledAtEachStep) {
   ASSERT_NO_FATAL_FAILURE(BringPausing());
   ASSERT_NO_FATAL_FAILURE(Begin("2.19.1"));
