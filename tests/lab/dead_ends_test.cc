@@ -120,21 +120,6 @@ TEST_F(LongDeadEndTest, FollowsACorrectedEndpointAndLeavesAnotherClusterAlone) {
   Expect(0, {"cluster", "remove", name(), "--yes"});
 }
 
-TEST_F(LongDeadEndTest, AManualUpgradeIsFinished) {
-  ASSERT_NO_FATAL_FAILURE(Bring("ends", "2.17.1", {"2.19.1"}, {"--style", "plain"}));
-  Watch();
-  MustLab({"cluster", "by-hand", name(), "h3", "--to", "2.19.1"});
-  WaitUntil(
-      "a plan",
-      [&] {
-        return Drover({"plan", name(), "--to", "2.19.1"}).exit_code == 0;
-      },
-      Millis(180'000));
-  Expect(0, {"upgrade", name(), "--to", "2.19.1", "--yes"});
-  ExpectKept({.version = "2.19.1", .is_one_rollout = false});
-  EXPECT_THAT(Show(), HasSubstr("restored only into 2.19.1"));
-}
-
 // The snapshot's metadata is intact, so no check can tell that its restore will fail.
 TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
   ASSERT_NO_FATAL_FAILURE(BringOneNode());

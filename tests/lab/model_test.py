@@ -9,6 +9,7 @@ import json
 import re
 import signal
 import sys
+import time
 import unittest
 from pathlib import Path
 
@@ -146,7 +147,8 @@ class CasesTest(ShopCase):
                 self.type(line, details)
             case ["again"]:
                 self.type(self.last_command, details)
-            case ["wait"]:
+            case ["wait", *seconds]:
+                time.sleep(int(seconds[0]) if seconds else 0)
                 wait_until("the rollout", lambda: self.states() <= RESTING, PATIENCE, every=1)
             case ["write", count]:
                 self.write(int(count))
