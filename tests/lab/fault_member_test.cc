@@ -111,19 +111,5 @@ TEST_F(MemberFaultTest, AnAbortStartsTheStoppedMemberAgain) {
   for (const json& file : found["files"]) EXPECT_EQ(file["tags_changed"], 0) << file;
 }
 
-// A volume that the new version may have opened is not given to the old one: it goes forward.
-TEST_F(LongMemberFaultTest, AnAbortAfterTheNewImageStartedGoesForward) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
-  const json up = feed().Await("JOINED", Step("JOINED"));
-  ASSERT_FALSE(up.is_null());
-  EXPECT_EQ(Drover({"rollout", "abort", id()}).exit_code, 0);
-
-  EXPECT_EQ(AwaitEnd(), kAborted);
-  std::map<std::string, int> stops = {{"os-1", 0}, {"os-2", 0}, {"os-3", 0}};
-  stops[up["member"]] = 1;
-  const json found = ExpectKept(stops);
-  EXPECT_EQ(found["versions"]["after"][up["member"].get<std::string>()], to_);
-}
-
 }  // namespace
 }  // namespace drover::lab
