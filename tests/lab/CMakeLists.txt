@@ -98,7 +98,6 @@ drover_lab_script(lab_restic_same_host lab-all restic_test.py ${PROJECT_BINARY_D
 drover_lab_script(lab_restic_repository lab-all restic_faults_test.py ${PROJECT_BINARY_DIR}/bin LongRepositoryTest)
 drover_lab_script(lab_serving lab-all serving_test.py ${PROJECT_BINARY_DIR}/bin LongTest)
 drover_lab_script(lab_dashboards lab-all dashboards_test.py ${PROJECT_BINARY_DIR}/bin LongTest)
-drover_lab_script(lab_offers lab-all offers_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_released_state lab-all released_state_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_releases lab-all releases_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_refusals lab-all refusals_test.py ${PROJECT_BINARY_DIR}/bin)

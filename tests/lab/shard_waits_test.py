@@ -56,7 +56,9 @@ class LongTest(HealthCase):
         self.assertLess(time.time() - three_nodes.event_times(node, "start", began)[-1], 50)
         self.assertEqual(self.spec.client.call("GET", "/_cluster/health")["status"], "green")
         self.assertEqual(self.spec.client.call("GET", versions), before)
-        self.assertEqual([self.own_version(member) for member in self.spec.members], [OLD] * 3)
+        self.assertIn(f"is held back on {OLD}", self.drover("status", NAME, status=None))
+        self.drover("dismiss", "cluster", NAME, "patch")
+        self.assert_all_run(OLD)
 
 
 if __name__ == "__main__":
