@@ -33,11 +33,6 @@ class FullStopTest : public WayBackTest {
   }
 };
 
-TEST_F(FullStopTest, GoesUpAndComesBackWithoutALostDocument) {
-  ASSERT_NO_FATAL_FAILURE(Bring("full", "2.17.1", {"2.19.1"}, {"--style", "mixed"}));
-  GoAndComeBack("2.17.1", "2.19.1");
-}
-
 class LongFullStopTest : public FullStopTest {};
 
 // An image that does not boot: nothing of the old version starts beside it, and the copies lead

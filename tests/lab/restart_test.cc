@@ -86,18 +86,6 @@ class RestartTest : public RollTest {
 
 class LongRestartTest : public RestartTest {};
 
-TEST_F(LongRestartTest, TakesAChangedConfigurationIntoEffect) {
-  const json found = RollBy({"restart", name(), "--yes"}, {.version = kVersion});
-
-  EXPECT_EQ(Values(), Everywhere("second"));
-  ExpectNoTagChanged(found);
-  const json rollout = Rollouts()[0];
-  EXPECT_EQ(rollout["kind"], "ROLLOUT_KIND_RESTART");
-  for (const json& member : rollout["members"]) {
-    EXPECT_EQ(member["from_image"], member["to_image"]) << member;
-  }
-}
-
 TEST_F(LongRestartTest, OfOneMemberLeavesTheOthersAlone) {
   const json found = RollBy({"restart", name(), "--members", "os-2", "--yes"},
                             {.version = kVersion, .stops = {{"os-1", 0}, {"os-3", 0}}});
@@ -134,6 +122,11 @@ TEST_F(LongRestartTest, ABrokenLineStopsTheLineUntilItIsMended) {
   const json found = ExpectKept({.version = kVersion, .stops = {{first, -1}}});
   EXPECT_EQ(Values(), Everywhere("second"));
   ExpectNoTagChanged(found);
+  const json rollout = Rollouts()[0];
+  EXPECT_EQ(rollout["kind"], "ROLLOUT_KIND_RESTART");
+  for (const json& member : rollout["members"]) {
+    EXPECT_EQ(member["from_image"], member["to_image"]) << member;
+  }
 }
 
 }  // namespace

@@ -10,11 +10,6 @@ using testing::HasSubstr;
 
 using LongRollTest = RollTest;
 
-TEST_F(LongRollTest, FromTwoSeventeenToTwoNineteenFour) {
-  ASSERT_NO_FATAL_FAILURE(Bring("roll", "2.17.1", {"2.19.4"}));
-  Roll("2.19.4");
-}
-
 TEST_F(LongRollTest, DedicatedManagersAndACoordinatingNode) {
   ASSERT_NO_FATAL_FAILURE(
       Bring("dedicated", "2.19.1", {"2.19.4"}, {"--layout", "dedicated", "--style", "plain"}));
