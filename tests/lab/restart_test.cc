@@ -109,7 +109,9 @@ TEST_F(LongRestartTest, ABrokenLineStopsTheLineUntilItIsMended) {
 
   EXPECT_EQ(restart.exit_code, kPaused) << restart.out << restart.err;
   EXPECT_THAT(restart.Text(),
-              AllOf(HasSubstr(first), HasSubstr("To read the log"), HasSubstr("no.such.setting")));
+              AllOf(HasSubstr(first), HasSubstr("To try again: drover restart again"),
+                    HasSubstr("no.such.setting")));
+  EXPECT_THAT(Drover({"rollout", "show", name()}).Text(), HasSubstr("drover logs " + host + "/"));
   const json paused = MustLab({"evidence", "compare", name()}).Json();
   EXPECT_TRUE(paused["settings"]["equal"]) << paused["settings"];
   std::map<std::string, int> others = {{"os-1", 0}, {"os-2", 0}, {"os-3", 0}};
