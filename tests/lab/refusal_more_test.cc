@@ -54,12 +54,15 @@ TEST_F(LongRefusalMoreTest, ASecondRolloutOfTheSameCluster) {
   const std::string id = first.Json()["id"];
   ASSERT_FALSE(feed.Await("a member stops", Step("STOP")).is_null());
 
-  const Outcome second = Drover({"upgrade", name(), "--to", "2.19.1", "--yes"});
+  const Outcome second = Drover({"plan", name(), "--to", "2.19.1"});
+  const Outcome restart = Drover({"restart", name(), "--yes"});
   const Outcome planned = Drover({"apply", file, "--yes"});
 
   EXPECT_EQ(second.exit_code, kRefused) << second.out << second.err;
   EXPECT_THAT(second.Text(),
               AllOf(HasSubstr("P29"), HasSubstr("rollout " + id + " of busy is still active")));
+  EXPECT_EQ(restart.exit_code, kRefused) << restart.Text();
+  EXPECT_THAT(restart.Text(), AllOf(HasSubstr(id), HasSubstr("has to finish or pause first")));
   EXPECT_EQ(planned.exit_code, kRefused) << planned.out << planned.err;
   EXPECT_THAT(planned.Text(), AllOf(HasSubstr(id), HasSubstr("has not finished")));
   const Outcome watch = Drover({"rollout", "watch", id, "--timeout", "5m"});
