@@ -245,8 +245,8 @@ class LongCauseTest(RepairCase):
         hosts.docker(HOST, "run", "-d", "--name", "other", "-p", f"{PORT}:9200", "--entrypoint", "sleep", images.reference(OLD), "600")
         self.addCleanup(hosts.docker, HOST, "rm", "-f", "other")
         self.expect(terminal.execute(HOST, [*self.compose, "start"], self.directory), 1)
-        self.assertIn("other", self.paste(self.diagnose("Another container has that port"), "docker ps"))
-        self.expect(self.drover(*REPAIR), PAUSED, "port is already allocated")
+        self.diagnose(f"The container other has port {PORT}")
+        self.refuse(f"The container other has port {PORT}")
         hosts.docker(HOST, "kill", "other")
         self.repair(OLD)
 
