@@ -137,7 +137,8 @@ class OwnerRunner(Runner):
         before = self._rollout()
         situation, quiet = self._situation(before), _rests(before) and self.owner.serves()
         start, began = len(self.output), time.time()
-        code = self._drover(*command.words, *self._past_trial(command.verb), *_consent(command.verb))
+        waiver = [] if "--waive" in command.words else self._past_trial(command.verb)
+        code = self._drover(*command.words, *waiver, *_consent(command.verb))
         self._blocked = command if code == REFUSED else None
         output = self.output[start:].partition("\n")[2]
         self._reject_usage_error(code, output)
