@@ -9,6 +9,7 @@ import json
 import re
 import signal
 import sys
+import tempfile
 import time
 import unittest
 from pathlib import Path
@@ -224,6 +225,7 @@ class CasesTest(ShopCase):
             self.follow([(f"drover {goal} --continue --yes", ["exit 2", "says gone for good"])])
 
     def test_host_that_dies_in_a_roll_takes_three_commands(self):
+        self.enterContext(contextlib.chdir(self.enterContext(tempfile.TemporaryDirectory())))
         upgrade = f"drover upgrade shop --to {NEW} --continue --yes"
         self.play({"nodes": 3}, [(upgrade, ["interrupt after 2 starts", "exit 9"])])
         host = max(self.spec.members, key=lambda member: self.container(member)["State"]["StartedAt"]).host
