@@ -131,7 +131,8 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
   }
   EXPECT_THAT(Expect(5, {"rollout", "rollback", name(), "--yes"}),
               HasSubstr("drover rollout revert"));
-  EXPECT_THAT(Drover({"rollback", name(), "--plan"}).Text(), HasSubstr("snapshot is paused"));
+  EXPECT_THAT(Drover({"rollback", name(), "--plan"}).Text(),
+              HasSubstr("has restored the snapshot, and is paused"));
   EXPECT_THAT(
       Expect(0, {"rollout", "revert", name(), "--yes"}),
       AllOf(HasSubstr("It has 200 documents"), ::testing::Not(HasSubstr("automatic upgrades"))));
