@@ -24,10 +24,8 @@ int WayBackTest::AwaitEnd(const std::string& id) {
   return watch.exit_code;
 }
 
-std::string WayBackTest::RollBack(const Arguments& options) {
-  Arguments command = {"rollout", "rollback", id_, "--yes", "-v"};
-  command.insert(command.end(), options.begin(), options.end());
-  const Outcome back = Drover(command);
+std::string WayBackTest::RollBack() {
+  const Outcome back = Drover({"rollout", "rollback", id_, "--yes", "-v"});
   EXPECT_EQ(back.exit_code, 0) << back.command << "\n" << back.out << back.err;
   return back.Text();
 }
@@ -40,11 +38,11 @@ std::string WayBackTest::BeginRollBack(const Arguments& options) {
   return begun.Json().value("id", "");
 }
 
-void WayBackTest::ExpectBack(const std::string& version, int stops, bool serves_always) {
+void WayBackTest::ExpectBack(const std::string& version, int stops) {
   ExpectKept({.version = version,
               .stops = {{"os-1", stops}, {"os-2", stops}, {"os-3", stops}},
               .is_one_rollout = false,
-              .serves_always = serves_always});
+              .serves_always = false});
 }
 
 void WayBackTest::KillControllerAt(const std::vector<Moment>& moments) {

@@ -21,12 +21,12 @@ class WayBackTest : public RollTest {
   std::string Show() { return Drover({"rollout", "show", id_}).Text(); }
 
   // `drover rollout rollback`, to its end; what it printed.
-  std::string RollBack(const Arguments& options = {});
+  std::string RollBack();
   // The same, begun; returns its id.
   std::string BeginRollBack(const Arguments& options = {});
 
   // The cluster is as before: versions, settings, documents, files. `stops`: of each member.
-  void ExpectBack(const std::string& version, int stops, bool serves_always = false);
+  void ExpectBack(const std::string& version, int stops);
 
   // At each of these moments the controller is killed and started again, in order.
   struct Moment {
