@@ -66,7 +66,12 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
   RollbackChoice choice{history.WithLaterChanges(*stored)};
   Rollout& upgrade = choice.upgrade;
   DROVER_ASSIGN_OR_RETURN(const int tier, TierAfterAttempts(history, id, wanted));
-  DROVER_RETURN_IF_ERROR(CheckUndoable(upgrade));
+  const auto explained = [&](const Status& status) {
+    if (status.ok() || !history.FinishesUpgradeByHand(*stored)) return status;
+    return FailedPrecondition("Drover did not upgrade the nodes that ran " +
+                              stored->plan->Target() + " first; " + Message(status));
+  };
+  DROVER_RETURN_IF_ERROR(explained(CheckUndoable(upgrade)));
   if (tier == 0 && HasNothingToUndo(upgrade, world)) {
     choice.method = RollbackMethod::kNothingToReplace;
   } else if (world == nullptr) {
@@ -78,11 +83,8 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
     if (expected) choice.method = static_cast<RollbackMethod>(*expected);
   } else {
     auto request = UndoRequest(upgrade, tier, *world);
-    if (!request.ok() && history.FinishesUpgradeByHand(*stored))
-      return FailedPrecondition(Message(request.status()) +
-                                ". Drover did not upgrade the nodes that ran " +
-                                stored->plan->Target() + " first");
-    DROVER_ASSIGN_OR_RETURN(choice.request, std::move(request));
+    DROVER_RETURN_IF_ERROR(explained(request.status()));
+    choice.request = *std::move(request);
     choice.method = static_cast<RollbackMethod>(choice.request.tier);
     if (choice.method == RollbackMethod::kSnapshot)
       upgrade = history.WithSnapshotInventory(upgrade);

@@ -46,12 +46,18 @@ bool ReplacesFailedPatch(const Rollout& repair, const Rollout& upgrade) {
          upgrade.phase != Phase::kSucceeded && repair.plan->from_version == upgrade.plan->Target();
 }
 
+// A repair of some nodes changes their version only to follow the others.
+bool BeginsOnMixedVersions(const Plan& plan) {
+  return plan.mixed_versions ||
+         (plan.request.repair && !plan.others.empty() && plan.ChangesVersion());
+}
+
 // The owner has upgraded some nodes by hand after this attempt, so only its snapshot is older.
 bool HasSnapshotForMixedUpgrade(const Rollout& attempt, const Plan& mixed) {
   const Plan& plan = *attempt.plan;
-  return mixed.mixed_versions && !plan.undo && !plan.mixed_versions && !plan.snapshot.empty() &&
-         attempt.snapshot_done && plan.from_version == mixed.from_version &&
-         plan.Target() == mixed.Target();
+  return BeginsOnMixedVersions(mixed) && !plan.undo && !plan.mixed_versions &&
+         !plan.snapshot.empty() && attempt.snapshot_done &&
+         plan.from_version == mixed.from_version && plan.Target() == mixed.Target();
 }
 
 // The history knows nothing of that, and its advice would lead further back.
@@ -169,7 +175,8 @@ const Rollout& UpgradeHistory::OriginOf(const Rollout& rollout) const {
 }
 
 bool UpgradeHistory::FinishesUpgradeByHand(const Rollout& rollout) const {
-  return rollout.plan->mixed_versions && !rollout.plan->adopted && &OriginOf(rollout) == &rollout;
+  return BeginsOnMixedVersions(*rollout.plan) && !rollout.plan->adopted &&
+         &OriginOf(rollout) == &rollout;
 }
 
 const Rollout* UpgradeHistory::UndoneBy(const std::string& id) const {
