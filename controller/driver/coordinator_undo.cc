@@ -18,6 +18,7 @@
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_basis.h"
 #include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/rollback/undo_refusal.h"
 #include "controller/rollout/rollback/undo_validation.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/rollback/upgrade_history.h"
@@ -97,9 +98,8 @@ StatusOr<rollout::RollbackChoice> ChooseWithoutUpgrade(const rollout::UpgradeHis
                                      *request};
     const std::string& newest = by_hand->plan->Target();
     return FailedPrecondition(
-        "Drover did not upgrade the nodes that run " + newest +
-        ", so it has no backup from before that, and they cannot be rebuilt "
-        "from replicas: " +
+        rollout::NoBackupOfUpgradeByHand("the nodes that run " + newest) +
+        ", and they cannot be rebuilt from replicas: " +
         rollout::FindWayBack(*by_hand, &world.cluster, 1).because +
         ". To upgrade the other nodes: " + printed::Upgrade(spec.name, newest));
   }
@@ -163,7 +163,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   if (choice.method == rollout::RollbackMethod::kNothingToReplace)
     return rollout::UndoRequest(undone, 0, seen).status();
   if (id.empty() && wanted.tier > 1)
-    return FailedPrecondition("Drover did not upgrade these nodes, so it has no backup of them");
+    return FailedPrecondition(rollout::NoBackupOfUpgradeByHand("these nodes"));
   rollout::PlanRequest& request = choice.request;
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(wanted.waivers, &request));
   request.unattended = wanted.unattended;

@@ -68,8 +68,9 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
   DROVER_ASSIGN_OR_RETURN(const int tier, TierAfterAttempts(history, id, wanted));
   const auto explained = [&](const Status& status) {
     if (status.ok() || !history.FinishesUpgradeByHand(*stored)) return status;
-    return FailedPrecondition("Drover did not upgrade the nodes that ran " +
-                              stored->plan->Target() + " first; " + Message(status));
+    return FailedPrecondition(
+        NoBackupOfUpgradeByHand("the nodes that ran " + stored->plan->Target() + " first") + "; " +
+        Message(status));
   };
   DROVER_RETURN_IF_ERROR(explained(CheckUndoable(upgrade)));
   if (tier == 0 && HasNothingToUndo(upgrade, world)) {

@@ -7,6 +7,10 @@
 
 namespace drover::rollout {
 
+std::string NoBackupOfUpgradeByHand(const std::string& nodes) {
+  return "Drover did not upgrade " + nodes + ", so it has no backup from before that";
+}
+
 Status CheckUndoable(const Rollout& undone) {
   const std::string id = undone.id.str();
   if (undone.plan->request.restored)

@@ -9,6 +9,9 @@ namespace drover::rollout {
 // FAILED_PRECONDITION says what to do instead.
 Status CheckUndoable(const Rollout& undone);
 
+// Why Drover cannot undo the owner's own upgrade of `nodes`.
+std::string NoBackupOfUpgradeByHand(const std::string& nodes);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_REFUSAL_H_

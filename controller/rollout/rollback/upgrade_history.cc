@@ -68,10 +68,9 @@ Status CheckNoUpgradeByHand(const Plan& rollback, const World& world) {
     if (!cluster.nodes.empty() || service == nullptr || !service->container) continue;
     const std::string& image = service->container->image;
     if (ReleaseIn(image, rollback.Target()) > ReleaseIn(node.to_image, rollback.Target()))
-      return FailedPrecondition(node.name + " has the image " + image +
-                                ", and Drover did not upgrade it, so it has no backup from before "
-                                "that. To start it: " +
-                                printed::Repair(rollback.spec.name));
+      return FailedPrecondition(node.name + " has the image " + image + ", and " +
+                                NoBackupOfUpgradeByHand("it") +
+                                ". To start it: " + printed::Repair(rollback.spec.name));
   }
   const auto version = [](const NodeView& node) { return ParseVersion(node.version); };
   const auto newest = std::ranges::max_element(cluster.nodes, {}, version);
@@ -79,12 +78,11 @@ Status CheckNoUpgradeByHand(const Plan& rollback, const World& world) {
     return OkStatus();
   const bool is_mixed = std::ranges::count(cluster.nodes, newest->version, &NodeView::version) <
                         std::ssize(cluster.nodes);
-  return FailedPrecondition(
-      newest->name + " runs " + newest->version +
-      ", and Drover did not upgrade it, so it has no backup from before that" +
-      (is_mixed ? ". To upgrade the other nodes: " +
-                      printed::Upgrade(rollback.spec.name, newest->version)
-                : ""));
+  return FailedPrecondition(newest->name + " runs " + newest->version + ", and " +
+                            NoBackupOfUpgradeByHand("it") +
+                            (is_mixed ? ". To upgrade the other nodes: " +
+                                            printed::Upgrade(rollback.spec.name, newest->version)
+                                      : ""));
 }
 
 }  // namespace
