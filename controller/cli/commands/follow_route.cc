@@ -139,7 +139,7 @@ class RouteFollower {
   Exit TakeStep() {
     if (route_.step() == v1::ROUTE_STEP_DECISION && command_.request.repair())
       return command_.plan(nullptr, is_first_);  // after its diagnosis
-    if (is_first_ || route_.step() != v1::ROUTE_STEP_NONE) SayText();
+    if (!has_changed_ || route_.step() != v1::ROUTE_STEP_NONE) SayText();
     switch (route_.step()) {
       case v1::ROUTE_STEP_PLAN:
         return command_.plan(&route_, is_first_);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/route/same_request.h"
@@ -37,6 +38,20 @@ std::string DescribeWaitOf(const Rollout& open) {
       std::ranges::find_if(open.members, [](const auto& one) { return one.wait.has_value(); });
   const std::optional<Wait>& wait = node == open.members.end() ? open.wait : node->wait;
   return DescribeOpenRollout(open) + (wait ? " It waits for " + wait->reason + "." : "");
+}
+
+std::string DescribeNothingToRollBack(const Situation& now) {
+  if (const Rollout* attempt = now.EndedAttempt()) {
+    return "The upgrade to " + attempt->plan->Target() +
+           " has already ended, and has changed nothing." +
+           (now.upgrade == nullptr
+                ? ""
+                : " To undo the one before it: " + printed::RollbackOf(now.upgrade->id.str()));
+  }
+  return now.cluster + " runs " + now.Oldest().value_or(Version()).ToString() +
+         (now.history->LastUpgrade() != nullptr
+              ? "; its last upgrade is already undone."
+              : ". Drover has not upgraded it, so it has no backup from just before that version.");
 }
 
 }  // namespace drover::rollout

@@ -17,6 +17,8 @@ std::string DescribeOpenRollout(const Rollout& open);
 // The same, and what it waits for.
 std::string DescribeWaitOf(const Rollout& open);
 
+std::string DescribeNothingToRollBack(const Situation& now);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROUTE_DESCRIPTIONS_H_

@@ -49,12 +49,8 @@ class Router {
     const Nodes down = Where(&NodeSituation::is_down);
     const bool rebuilds = s_.rollback == RollbackMethod::kReplicas || s_.upgrade == nullptr;
     if (const auto gone = HostsGone(); gone && !rebuilds) return *gone;
-    if (const Rollout* attempt = EndedAttempt(); attempt != nullptr && down.empty()) {
-      return {.step = RouteStep::kNone,
-              .text = "The upgrade to " + attempt->plan->Target() +
-                      " has already ended, and has changed nothing. To undo the one before it: " +
-                      printed::RollbackOf(s_.upgrade->id.str())};
-    }
+    if (s_.upgrade != nullptr && s_.EndedAttempt() != nullptr && down.empty())
+      return {.step = RouteStep::kNone, .text = DescribeNothingToRollBack(s_)};
     if (s_.rollback != RollbackMethod::kNothingToReplace) {
       const Nodes old = StoppedOldNodes();
       if (old.empty()) return PlanRollback();
@@ -68,12 +64,7 @@ class Router {
     if (!down.empty()) return StartFirst(down, /*may_replace=*/false);
     if (open_ != nullptr && open_->plan->undo) return Abort();
     if (const auto gone = HostsGone()) return *gone;
-    const bool was_upgraded = s_.history->LastUpgrade() != nullptr;
-    return {.step = RouteStep::kNone,
-            .text = s_.cluster + " runs " + s_.Oldest().value_or(Version()).ToString() +
-                    (was_upgraded ? "; its last upgrade is already undone."
-                                  : ". Drover has not upgraded it, so it has no backup from "
-                                    "just before that version.")};
+    return {.step = RouteStep::kNone, .text = DescribeNothingToRollBack(s_)};
   }
 
   [[nodiscard]] Route Repair() const {
@@ -397,16 +388,6 @@ class Router {
         2 * Where(is_old).size() <= s_.nodes.size())
       return {};
     return Where([&](const NodeSituation& node) { return node.is_down && is_old(node); });
-  }
-
-  // The newest rollout, if it is an aborted upgrade that has left an earlier, successful one in
-  // place. The same rollback command may have aborted it.
-  [[nodiscard]] const Rollout* EndedAttempt() const {
-    if (s_.upgrade == nullptr || s_.upgrade->phase != Phase::kSucceeded) return nullptr;
-    const Rollout& last = s_.history->rollouts().front();
-    const bool is_attempt = last.phase == Phase::kAborted && last.plan->ChangesVersion() &&
-                            !last.plan->undo && !last.plan->request.repair;
-    return is_attempt && s_.Newest() == ParseVersion(s_.upgrade->plan->Target()) ? &last : nullptr;
   }
 
   [[nodiscard]] bool WasUpgradedByHand() const {

@@ -141,6 +141,17 @@ std::optional<Version> Situation::Newest() const {
   return newest;
 }
 
+const Rollout* Situation::EndedAttempt() const {
+  if (history->rollouts().empty() || (upgrade != nullptr && upgrade->phase != Phase::kSucceeded))
+    return nullptr;
+  const Rollout& last = history->rollouts().front();
+  const bool is_attempt = last.phase == Phase::kAborted && last.plan->ChangesVersion() &&
+                          !last.plan->undo && !last.plan->request.repair;
+  const std::string& before =
+      upgrade == nullptr ? last.plan->from_version : upgrade->plan->Target();
+  return is_attempt && Newest() == ParseVersion(before) ? &last : nullptr;
+}
+
 bool Situation::UpgradeFailedOn(const NodeSituation& node) const {
   if (upgrade == nullptr || upgrade->plan->request.repair || upgrade->phase == Phase::kSucceeded)
     return false;

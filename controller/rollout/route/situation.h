@@ -45,7 +45,8 @@ struct Situation {
   // The snapshot from before an upgrade that has changed some nodes, and is not finished.
   std::optional<SnapshotOrigin> first_snapshot = std::nullopt;
   bool lacks_snapshot = false;  // that of the open rollout is gone
-                                // Of `upgrade`. No value if it cannot be rolled back.
+
+  // Of `upgrade`. No value if it cannot be rolled back.
   std::optional<RollbackMethod> rollback = RollbackMethod::kNothingToReplace;
 
   [[nodiscard]] bool RollbackReplacesData() const {
@@ -53,6 +54,9 @@ struct Situation {
   }
   [[nodiscard]] std::optional<Version> Oldest() const;
   [[nodiscard]] std::optional<Version> Newest() const;
+  // The newest rollout, if it is an aborted upgrade that has left the cluster as it was. The same
+  // rollback command may have aborted it.
+  [[nodiscard]] const Rollout* EndedAttempt() const;
   // Whether the node has failed in `upgrade`, on the image that its container still has.
   [[nodiscard]] bool UpgradeFailedOn(const NodeSituation& node) const;
 };
