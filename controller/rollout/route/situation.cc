@@ -13,14 +13,23 @@ namespace drover::rollout {
 namespace {
 
 // Between two such crashes, a node serves too briefly for the checks and gates of a rollout.
-// The Engine forgets its count at each start, so a failure in the upgrade counts as the first
-// crash.
+// The Engine forgets its count at each start, so an earlier failure of the image counts as the
+// first crash.
 bool KeepsCrashing(const health::NodeHealth& health, const ContainerView& container,
                    bool has_failed_before, Time now) {
   constexpr Millis kShortRun = std::chrono::minutes(2);
   return health::IsFaultOfContainer(health.cause) &&
          container.restart_count > (has_failed_before ? 0 : 1) &&
          now - container.started_at < kShortRun;
+}
+
+bool WasReplacedByRepair(const UpgradeHistory& history, const std::string& image) {
+  const auto replaces_it = [&image](const PlannedMember& node) {
+    return node.from_image == image && node.to_image != image;
+  };
+  return std::ranges::any_of(history.rollouts(), [&](const Rollout& one) {
+    return one.plan->request.repair && std::ranges::any_of(one.plan->members, replaces_it);
+  });
 }
 
 NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& world,
@@ -40,9 +49,11 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
   const health::NodeHealth health = HealthOf(match, spec, world);
   node.file_image = service.image;
   if (service.container) node.image = service.container->image;
-  node.is_down = (health.needs_start && match.node == nullptr) ||
-                 (service.container && KeepsCrashing(health, *service.container,
-                                                     situation.UpgradeFailedOn(node), world.at));
+  const bool has_failed_before =
+      situation.UpgradeFailedOn(node) || WasReplacedByRepair(*situation.history, node.image);
+  node.is_down =
+      (health.needs_start && match.node == nullptr) ||
+      (service.container && KeepsCrashing(health, *service.container, has_failed_before, world.at));
   node.has_failed = node.is_down && health.HasFault();
   node.is_stuck = !node.is_down && IsStuck(service, health, world);
   const auto is_newer = [&](const NodeView& other) {
