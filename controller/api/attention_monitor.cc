@@ -66,13 +66,9 @@ bool IsRunningRollout(const rollout::Rollout& rollout) {
   return !HasEnded(rollout.phase) && rollout.phase != rollout::Phase::kPaused;
 }
 
-// An outage of a whole fleet must not read every history at each health check.
 void FindStepsOfCluster(const jobs::Parts& parts, attention::Cluster* cluster) {
-  cluster->next_steps.Clear();
-  const auto fault = cluster->sample ? cluster->sample->fault : pb::ATTENTION_KIND_UNSPECIFIED;
-  if (fault == pb::ATTENTION_KIND_UNSPECIFIED || HasRunningRollout(*cluster)) return;
-  if (cluster->has_changing_steps || fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS)
-    cluster->next_steps = StepsOfCluster(parts, cluster->spec.name);
+  cluster->next_steps =
+      attention::NeedsOwnSteps(*cluster) ? StepsOfCluster(parts, cluster->spec.name) : ActionList();
 }
 
 Status ReadRejectedPatch(store::RolloutStore& store, const std::string& name,
@@ -205,7 +201,6 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
     view.clear_checks();
     cluster->rollouts.push_back(view);  // a copy does not keep the memory of the checks
   }
-  FindStepsOfCluster(parts_, cluster);
   return OkStatus();
 }
 
@@ -247,6 +242,7 @@ Status AttentionMonitor::ReadChanges() {
   for (auto& [name, cluster] : state_.clusters) {
     if (changes.clusters.contains(name) || HasRunningRollout(cluster)) {
       DROVER_RETURN_IF_ERROR(ReadRollouts(name, &cluster));
+      FindStepsOfCluster(parts_, &cluster);
     }
   }
   for (const auto& [id, campaign] : state_.campaigns) {

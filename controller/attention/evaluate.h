@@ -28,6 +28,10 @@ std::string SortKey(const pb::AttentionItem& item);
 Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now);
 bool HealthCheckIsDue(const Cluster& cluster, Millis interval, Time now);
 
+// Whether Cluster::next_steps has to be found. That reads its history, which an outage of a whole
+// fleet must not do at each health check.
+bool NeedsOwnSteps(const Cluster& cluster);
+
 // The list and the open campaigns in the Prometheus text format.
 std::string MetricsText(const State& state, const pb::GetAttentionResponse& list);
 

@@ -78,19 +78,6 @@ bool HasCrashedSinceUpgrade(const Cluster& cluster, const AilingNode& node) {
          cluster.rollouts.front().state() == pb::ROLLOUT_STATE_SUCCEEDED;
 }
 
-// A node that is stopped or out of reach is no reason for a rollback, and comes first.
-bool BlamesUpgrade(const Cluster& cluster, const Sample& sample) {
-  const auto has_crashed = [&](const AilingNode& node) {
-    return HasCrashedSinceUpgrade(cluster, node);
-  };
-  const auto is_away = [&sample](const AilingNode& node) {
-    return Is(node, health::State::kStopped) ||
-           (Is(node, health::State::kUnknown) && !sample.nodes.empty());
-  };
-  return std::ranges::any_of(sample.ailing, has_crashed) &&
-         std::ranges::none_of(sample.ailing, is_away);
-}
-
 std::string IfImageIsAtFault(const Cluster& cluster) {
   return "\nIf its image is at fault: " + rollout::RestartCommand(cluster.spec, "IMAGE");
 }
@@ -119,7 +106,7 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
   const uint32_t crashes = node.health.restarts();
   text.summary = who + "has crashed " + Times(std::max(crashes, 1U)) + " since the upgrade to " +
                  last.to_version();
-  if (BlamesUpgrade(cluster, sample)) text.next_steps = last.next_steps();
+  text.next_steps = cluster.next_steps;
   return text;
 }
 
@@ -174,6 +161,21 @@ std::string DescribeVerdicts(const Cluster& cluster, const Sample& sample) {
   return text;
 }
 
+bool NeedsOwnSteps(const Cluster& cluster) {
+  if (!cluster.sample) return false;
+  const Sample& sample = *cluster.sample;
+  const bool has_fault = sample.fault != pb::ATTENTION_KIND_UNSPECIFIED;
+  // An open rollout has the steps, but its cleanup may wait for a repair.
+  if (!cluster.rollouts.empty() && !cluster.rollouts.front().has_ended_at())
+    return has_fault && cluster.rollouts.front().state() == pb::ROLLOUT_STATE_RESTORING;
+  const auto has_crashed = [&cluster](const AilingNode& node) {
+    return HasCrashedSinceUpgrade(cluster, node);
+  };
+  return (has_fault && cluster.has_changing_steps) ||
+         sample.fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS ||
+         std::ranges::any_of(sample.ailing, has_crashed);
+}
+
 void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text) {
   // A repair would find no node to start.
   const bool is_only_red = cluster.sample &&
@@ -190,8 +192,7 @@ void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text)
   text->next_steps = cluster.next_steps;
   if (cluster.rollouts.empty() || !cluster.sample) return;
   const pb::Rollout& last = cluster.rollouts.front();
-  if (!last.has_ended_at() || BlamesUpgrade(cluster, *cluster.sample))
-    text->next_steps = last.next_steps();
+  if (!last.has_ended_at() && text->next_steps.empty()) text->next_steps = last.next_steps();
   // Another repair would start the same image, and the cleanup of a restart waits for the node
   // without a limit.
   const auto has_failed_again = [&](const AilingNode& node) {

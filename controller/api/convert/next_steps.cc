@@ -127,7 +127,8 @@ std::vector<Candidate> CandidatesOf(const Rollout& rollout, const rollout::Upgra
 
 // Perhaps only after the end of that upgrade.
 bool HasFailedOnImageOf(const Rollout& upgrade, const NodeSituation& node) {
-  return node.has_failed && upgrade.plan->ChangesVersion() && NewImageRan(upgrade) &&
+  return (node.has_failed || node.has_crashed) && upgrade.plan->ChangesVersion() &&
+         NewImageRan(upgrade) &&
          std::ranges::count(upgrade.plan->members, node.image, &rollout::PlannedMember::to_image) >
              0;
 }
@@ -173,17 +174,21 @@ class Adviser {
     if (const Rollout* first = now_.open != nullptr ? now_.open : rollback)
       return AddStepsOf(*first, /*may_refer=*/true);
     const rollout::Route route = FindRoute(now_, repair, "");
-    if (route.step == RouteStep::kDecision) return AddChoices(route, repair, /*may_refer=*/true);
+    const bool needs_decision = route.step == RouteStep::kDecision;
     const bool is_mixed = now_.Oldest() != now_.Newest();
     const std::vector<Rollout>& all = now_.history->rollouts();
-    for (const Rollout* one : {all.empty() ? nullptr : &all.front(), now_.upgrade}) {
-      if (!steps_.empty() || one == nullptr || !HasStoppedShort(*one)) continue;
-      const auto has_failed = [one](const NodeSituation& node) {
-        return HasFailedOnImageOf(*one, node);
-      };
-      if (is_mixed || std::ranges::any_of(now_.nodes, has_failed))
-        AddStepsOf(*one, /*may_refer=*/true);
-    }
+    // Its ending has given the last advice.
+    if (const Rollout* newest = all.empty() ? nullptr : &all.front();
+        newest != nullptr &&
+        (HasStoppedShort(*newest)
+             ? needs_decision || is_mixed || IsAtFault(*newest) || NeedsRepairFirst(*newest)
+             : HasCrashedSince(*newest)))
+      AddStepsOf(*newest, /*may_refer=*/true);
+    if (!steps_.empty()) return;
+    if (needs_decision) return AddChoices(route, repair, /*may_refer=*/true);
+    if (now_.upgrade != nullptr && HasStoppedShort(*now_.upgrade) &&
+        (is_mixed || IsAtFault(*now_.upgrade)))
+      AddStepsOf(*now_.upgrade, /*may_refer=*/true);
     PlanRequest upgrade;
     upgrade.cluster = now_.cluster;
     if (steps_.empty() && is_mixed && std::ranges::none_of(now_.nodes, &NodeSituation::is_down))
@@ -193,6 +198,18 @@ class Adviser {
   ActionList Take() { return std::move(steps_); }
 
  private:
+  [[nodiscard]] bool IsAtFault(const Rollout& upgrade) const {
+    return std::ranges::any_of(now_.nodes, [&upgrade](const NodeSituation& node) {
+      return HasFailedOnImageOf(upgrade, node);
+    });
+  }
+
+  // A node that has only exited gets a repair, which finds out why.
+  [[nodiscard]] bool HasCrashedSince(const Rollout& upgrade) const {
+    return upgrade.phase == rollout::Phase::kSucceeded && IsAtFault(upgrade) &&
+           std::ranges::any_of(now_.nodes, &NodeSituation::has_crashed);
+  }
+
   void AddUpgradeToNewest(PlanRequest request) {
     request.to_version = now_.Newest().value_or(rollout::Version()).ToString();
     request.image.clear();

@@ -55,6 +55,8 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
       (health.needs_start && match.node == nullptr) ||
       (service.container && KeepsCrashing(health, *service.container, has_failed_before, world.at));
   node.has_failed = node.is_down && health.HasFault();
+  node.has_crashed = health::IsFaultOfContainer(health.cause) && service.container &&
+                     service.container->restart_count > 0;
   node.is_stuck = !node.is_down && IsStuck(service, health, world);
   const auto is_newer = [&](const NodeView& other) {
     return ParseVersion(other.version) > node.version;

@@ -16,6 +16,7 @@ struct NodeSituation {
   bool has_agent = false, is_enrolled = true;  // of its host
   bool is_down = false;                        // also between two crashes
   bool has_failed = false;                     // it is down, and nobody has stopped it
+  bool has_crashed = false;                    // Docker has started it again, and it may serve
   bool may_rejoin = false;  // it is down with older data than others, which accept its version
   bool is_stuck = false;    // it runs but does not serve, and a restart may cure that
   std::string state = {};   // follows its name: "is stopped"

@@ -377,7 +377,10 @@ TEST_F(AttentionTest, ACrashIsListedWithItsCauseUntilItIsDismissed) {
   const std::string done = std::string("members {state: MEMBER_STATE_DONE ") + kThirdNode + "} ";
   SetRollout("ROLLING", done);
   EXPECT_EQ(Kinds(), "");
-  SetRollout("SUCCEEDED", done + "ended_at {} next_steps {command: 'c'}");
+  EXPECT_FALSE(NeedsOwnSteps(logs_));
+  SetRollout("SUCCEEDED", done + "ended_at {}");
+  EXPECT_TRUE(NeedsOwnSteps(logs_));
+  logs_.next_steps.Add()->set_command("c");
   ASSERT_EQ(Kinds(), "cluster_node_unhealthy");
   EXPECT_EQ(First().summary(), "logs: n3 has crashed 2 times since the upgrade to 2.19.4");
   EXPECT_EQ(First().command(), "c");
