@@ -164,7 +164,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.reason = "rollout " + cluster.rollouts.front().id() + " planned a downtime of " +
                   FormatDuration(cluster.expected_downtime) + "; " + text.reason;
     text.command = "drover rollout show " + cluster.rollouts.front().id();
-    text.next_steps.Clear();
+    text.next_steps = cluster.next_steps;
   }
   if ((!IsConfirmed(sample) && !overdue) || agents_pending) severity = pb::SEVERITY_UNKNOWN;
   AddItem(sample.fault, severity, text, sample.since, result).add_clusters(cluster.spec.name);

@@ -144,7 +144,7 @@ class Adviser {
     if (NeedsRepairFirst(rollout)) {
       Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To start the nodes.",
                      printed::Repair(now_.cluster),
-                     now_.open == nullptr ? "" : "ends the paused rollout"));
+                     now_.open == nullptr ? "" : "ends the open rollout"));
       std::erase_if(candidates, [](const Candidate& one) {
         return one.action.purpose() != pb::ACTION_PURPOSE_ROLL_BACK;
       });
@@ -249,7 +249,9 @@ class Adviser {
     const auto needs_start = [&rollout](const NodeSituation& node) {
       return node.is_down && !HasFailedOnImageOf(rollout, node);
     };
-    return !rollout.plan->undo && !rollout.plan->request.repair && now_.half_replaced == nullptr &&
+    // A rollback has a route that starts them.
+    const bool is_rollback = rollout.plan->undo && !rollout.plan->Reverts();
+    return !is_rollback && !rollout.plan->request.repair && now_.half_replaced == nullptr &&
            std::ranges::any_of(now_.nodes, needs_start) &&
            FindRoute(now_, rollout::RepairRequest(now_.cluster), "").step == RouteStep::kRepair;
   }
