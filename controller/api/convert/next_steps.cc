@@ -236,6 +236,10 @@ class Adviser {
     if (has_suffix && target && upgraded != now_.nodes.end() && request.image.empty() &&
         !request.from_files)
       request.image = upgraded->image;
+    if (request.kind != rollout::Kind::kRollback && !request.repair &&
+        std::ranges::any_of(now_.nodes, &NodeSituation::has_older_file))
+      Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To see which Compose file to correct first.",
+                     printed::Diagnose(now_.cluster)));
     step.set_command(CommandFor(request));
     Add(step);
   }

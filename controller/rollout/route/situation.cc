@@ -4,6 +4,7 @@
 
 #include "controller/model/display_name.h"
 #include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/repair/diagnosis.h"
 #include "controller/rollout/returning/join_rules.h"
@@ -48,6 +49,7 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
   match.service = &service;
   const health::NodeHealth health = HealthOf(match, spec, world);
   node.file_image = service.image;
+  node.has_older_file = FileNamesOlderVersion(service);
   if (service.container) node.image = service.container->image;
   const bool has_failed_before =
       situation.UpgradeFailedOn(node) || WasReplacedByRepair(*situation.history, node.image);

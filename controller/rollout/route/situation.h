@@ -23,6 +23,7 @@ struct NodeSituation {
   // That it runs, or that has last written its data.
   std::optional<Version> version = std::nullopt;
   std::string image = {}, file_image = {};  // of its container, and in its Compose file
+  bool has_older_file = false;              // which blocks every new plan
   // In the open rollout; null if that does not include it.
   const PlannedMember* planned = nullptr;
   const MemberState* progress = nullptr;
