@@ -7,6 +7,7 @@
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/api/convert/costs.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/gate/opening.h"
@@ -427,7 +428,7 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
   if (HasEnded(rollout.phase)) {
     for (const auto& [node, host] : rollout::NodesLeftDrained(rollout)) {
       offer.Add(pb::ACTION_PURPOSE_UNDO_HOOKS, "Verifies " + node + " again, and undoes its hooks.",
-                printed::Restart(rollout.plan->spec.name) + " " + ShellOption("--members", node));
+                rollout::RestartCommand(rollout.plan->spec) + " " + ShellOption("--members", node));
     }
   }
   const bool rests = rollout.phase == Phase::kPaused || HasEnded(rollout.phase);

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/removed_settings.h"
@@ -46,7 +46,7 @@ class Search {
       const std::string successor = rule->successor;
       Add("opensearch.yml of " + node.name, name, *rule,
           "remove " + name + " from opensearch.yml of " + node.name +
-              " (or from its service's environment), then run " + printed::Restart(in_.spec.name) +
+              " (or from its service's environment), then run " + RestartCommand(in_.spec) +
               " to apply the change: " + to_.ToString() + " does not start with this setting" +
               (successor.empty() ? "" : "; after the upgrade it is called " + successor));
     }

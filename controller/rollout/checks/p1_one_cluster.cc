@@ -7,6 +7,7 @@
 #include "common/base/printed_commands.h"
 #include "controller/model/agent_endpoint.h"
 #include "controller/model/local_host.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/health/node_health.h"
 
@@ -67,7 +68,7 @@ std::string EndpointRemedy(const CheckInput& in, AccessFault fault, const std::s
 }
 
 std::string LargerHeapRemedy(const ClusterSpec& spec) {
-  return FullHeapRemedy() + ", then run " + printed::Restart(spec.name);
+  return FullHeapRemedy() + ", then run " + RestartCommand(spec);
 }
 
 std::string RemedyOfSilence(const CheckInput& in) {

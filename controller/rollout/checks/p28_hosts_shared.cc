@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "common/base/printed_commands.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/zones.h"
@@ -45,7 +45,7 @@ std::string SpreadRemedy(const CheckInput& in, size_t hosts) {
   if (hosts < 2) return "run nodes on more than one host";
   return "to spread shard copies across hosts, set node.attr.host=HOST in each service's "
          "environment, run " +
-         printed::Restart(in.spec.name) + ", then " +
+         RestartCommand(in.spec) + ", then " +
          PutClusterSettings("persistent", {{kAwareness, "host"}});
 }
 

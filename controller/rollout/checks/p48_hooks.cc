@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "common/base/capabilities.h"
-#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -48,7 +48,7 @@ void CheckDrainedNodes(const CheckInput& in, std::vector<Problem>* problems) {
   for (const auto& [node, host] : drained) {
     if (in.request.drain && in.request.drain->host == host) continue;
     problems->push_back({node + " failed a verify hook and is still drained",
-                         "verify and return it with " + printed::Restart(in.spec.name) + " " +
+                         "verify and return it with " + RestartCommand(in.spec) + " " +
                              ShellOption("--members", node) +
                              ", or return it by hand and run drover " + "rollout waive-undo " +
                              in.spec.name + " " + ShellOption("--node", node) + " --reason TEXT"});

@@ -2,7 +2,7 @@
 #include <optional>
 #include <string>
 
-#include "common/base/printed_commands.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/services.h"
 
@@ -17,7 +17,7 @@ Finding RunForService(const CheckInput& in) {
     return Pass("OpenSearch version rules do not apply to this service");
   if (*from == *to) {
     return Block("every container runs " + in.request.to_version + " already",
-                 "choose another version, or: " + printed::Restart(in.spec.name));
+                 "choose another version, or: " + RestartCommand(in.spec));
   }
   for (const Match& match : in.matches) {
     if (in.spec.service->no_data || match.service == nullptr || !match.service->container) continue;

@@ -5,8 +5,8 @@
 #include <optional>
 #include <set>
 
-#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 
@@ -133,7 +133,7 @@ RepositoryState JudgeFolder(const CheckInput& in, const std::string& name) {
   const std::string mount =
       gaps.places.empty() ? "" : " and, under volumes, " + SharedFolder(in) + " at " + wanted;
   const std::string then = ". " + Setup(in) + " prints the lines for each file; " +
-                           printed::Restart(in.spec.name) + " applies them";
+                           RestartCommand(in.spec) + " applies them";
   if (!gaps.unset.empty()) {
     return {Block("path.repo is not set on " + Join(gaps.unset) +
                       ": OpenSearch requires it for a file system repository",
@@ -154,7 +154,7 @@ RepositoryState JudgeFolder(const CheckInput& in, const std::string& name) {
     return {Block("the Compose files of " + Join(gaps.in_the_files) +
                       " are configured for repository " + name +
                       ", but their containers have not been recreated yet",
-                  "first run " + printed::Restart(in.spec.name) +
+                  "first run " + RestartCommand(in.spec) +
                       ": it applies the change and verifies the repository on every node"),
             true};
   }

@@ -9,6 +9,7 @@
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/model/node_files.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/drain/draining.h"
@@ -218,7 +219,7 @@ void AddRestoredState(Engine& e, const ClusterObservation& cluster) {
     e.r().outcome.push_back(
         "ML Commons cannot decrypt the credentials of its connectors until the nodes have "
         "restarted, and loses any that you save before. To restart them: " +
-        printed::Restart(plan.spec.name));
+        RestartCommand(plan.spec));
   }
 }
 
@@ -253,7 +254,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
 std::string HowToInstall(const Engine& e, int i) {
   const std::string& cluster = e.plan().spec.name;
   if (e.plan().request.from_files) return printed::UpgradeFromFiles(cluster);
-  return printed::Restart(cluster) + " " + ShellOption("--members", e.planned(i).name) + " " +
+  return RestartCommand(e.plan().spec) + " " + ShellOption("--members", e.planned(i).name) + " " +
          ShellOption("--image", e.planned(i).to_image);
 }
 

@@ -1,9 +1,9 @@
 // What a rollout leaves behind, said from what is seen at its end and not from memory.
 #include <map>
 
-#include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/node/evidence.h"
@@ -100,7 +100,7 @@ void AddNodesNotRestarted(const Engine& e, std::vector<std::string>* lines) {
   const bool has_failed = std::ranges::any_of(
       e.r().members, [](const MemberState& m) { return m.failure.has_value(); });
   if (!request.from_files && !has_failed) {
-    line += "; to finish it: " + printed::Restart(e.plan().spec.name) + " " +
+    line += "; to finish it: " + RestartCommand(e.plan().spec) + " " +
             ShellOption("--members", Joined(names, ",")) +
             (request.image.empty() ? "" : " " + ShellOption("--image", request.image));
   }

@@ -5,6 +5,7 @@
 
 #include "common/base/printed_commands.h"
 #include "common/base/retained_image.h"
+#include "controller/model/restart_command.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/sharing.h"
@@ -83,7 +84,7 @@ std::string HowToReturnToImage(const Plan& plan) {
     return "the tag has moved, so name the previous image by its digest: " +
            printed::Restart(plan.spec.name, first.from_image) + "@sha256:…";
   }
-  return printed::Restart(plan.spec.name, first.from_image);
+  return RestartCommand(plan.spec, first.from_image);
 }
 
 }  // namespace drover::rollout

@@ -1,8 +1,8 @@
 #include "controller/rollout/trial/access_change.h"
 
-#include "common/base/printed_commands.h"
 #include "controller/model/agent_endpoint.h"
 #include "controller/model/local_host.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/planning/health/restart_together.h"
 
 namespace drover::rollout {
@@ -58,7 +58,7 @@ std::optional<StartCheck> JudgeAccessChange(const Plan& plan, const PlannedMembe
     check.remedy =
         "if the new image is the cause, correct the security settings of the node. If you "
         "have changed them, apply that first: " +
-        printed::Restart(spec.name);
+        RestartCommand(spec);
   } else if (changes_security && plan.observed_nodes > 1) {
     check.evidence += ", so it could not join the other nodes";
     check.remedy =

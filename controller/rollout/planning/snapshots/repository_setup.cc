@@ -5,7 +5,7 @@
 #include <optional>
 #include <set>
 
-#include "common/base/printed_commands.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/repository_state.h"
@@ -269,7 +269,7 @@ class FolderSetup {
     if (cluster_file) next.emplace_back("drover cluster apply FILE   # with the line above in it");
     const bool restart = file_edits || !coming_.empty();
     next.push_back(restart
-                       ? printed::Restart(spec_.name) +
+                       ? RestartCommand(spec_) +
                              "   # applies the changes node by node, then verifies the repository"
                        : "drover snapshot verify " + spec_.name +
                              "   # registers the repository and verifies it on every node");
@@ -296,7 +296,7 @@ void SayWithoutPlugin(const ClusterSpec& spec, const std::string& bucket,
           std::string(kPlugin),
       "in a container of that image, run bin/opensearch-keystore add s3.client.default.access_key "
       "and the same for secret_key; copy config/opensearch.keystore out and mount it in every node",
-      printed::Restart(spec.name) + " --image REF   # same version, so it needs no snapshot",
+      RestartCommand(spec) + " --image REF   # same version, so it needs no snapshot",
       "drover snapshot setup " + spec.name + " --type s3" +
           (bucket.empty() ? "" : " --place " + ShellWord(bucket)) +
           "   # prints the remaining steps",
@@ -320,7 +320,7 @@ void SetUpBucket(const SetupRequest& request, const ClusterSpec& spec, const Wor
       SnapshotLine(spec, other, "type: s3, bucket: " + bucket + ", base_path: " + spec.name));
   out->next = {"create the bucket " + bucket + " if it does not exist", kLetIn,
                "drover cluster apply FILE   # with the line above in it",
-               printed::Restart(spec.name) + "   # if you changed Compose files or keystores",
+               RestartCommand(spec) + "   # if you changed Compose files or keystores",
                "drover snapshot verify " + spec.name +
                    "   # registers the repository and verifies it on every node"};
 }

@@ -5,6 +5,7 @@
 
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
+#include "controller/model/restart_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/safeguards.h"
@@ -74,7 +75,7 @@ CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
       if (names.empty()) continue;
       edits.push_back({one.name + " would also get the changes to " + Join(names, kMostEdits),
                        "undo them, or deploy them with " +
-                           (list == &plan.members ? printed::Restart(plan.spec.name) : "Compose")});
+                           (list == &plan.members ? RestartCommand(plan.spec) : "Compose")});
     }
   }
   const Check check{.id = kOnlyImageCheck, .title = "Pending edits", .repeat = Repeat::kByStopGate};
