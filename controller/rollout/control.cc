@@ -193,7 +193,8 @@ void AddHold(Engine& e, const Asked& asked) {
   std::erase_if(e.r().holds, [cause](const Hold& hold) { return hold.cause == cause; });
   e.r().holds.push_back(
       {cause, asked.campaign, asked.by, "",
-       own ? "an operator asked for it" : "paused by campaign " + asked.campaign});
+       own ? "an operator asked for it" + (asked.reason.empty() ? "" : ": " + asked.reason)
+           : "paused by campaign " + asked.campaign});
   // These waits sleep for long, and a hold takes effect once nothing is outstanding.
   if (WaitsFor(e.r().wait, WaitKind::kWindow) || WaitsFor(e.r().wait, WaitKind::kGate)) {
     std::erase_if(e.r().outstanding, [](const Outstanding& o) {
