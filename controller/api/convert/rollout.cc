@@ -170,10 +170,10 @@ void MembersToProto(const rollout::Rollout& rollout, pb::Rollout* out) {
             of.skipped ? "skipped by an operator, left as it is" : "after the last node",
             out->add_companions());
   }
-  if (!rollout::HasEnded(rollout.phase)) return;
-  // An abort leaves steps unfinished.
+  // An abort leaves steps unfinished, and so does the removal of a node.
   for (auto* list : {out->mutable_members(), out->mutable_companions()}) {
     for (pb::MemberProgress& member : *list) {
+      if (!rollout::HasEnded(rollout.phase) && !member.skipped()) continue;
       for (pb::Cell& cell : *member.mutable_cells()) {
         if (cell.state() == pb::CELL_STATE_RUNNING) cell.set_state(pb::CELL_STATE_PENDING);
       }
