@@ -27,11 +27,13 @@ inline constexpr char kNodeReturn[] = "node-return";
 inline constexpr char kMoveData[] = "move-data";
 // Rehearses on a copy of a node's data, and with its present image.
 inline constexpr char kRehearsalCopy[] = "rehearsal-copy";
+// RestoreVolume and SetAsideVolume find the data of a service without a container.
+inline constexpr char kConfiguredVolumes[] = "configured-volumes";
 
 inline constexpr const char* kAll[] = {kMoveData,        kGuardedRecreate, kContainerComparison,
                                        kRetainedRestore, kTunnels,         kLocalImages,
                                        kHooks,           kStartChecks,     kLinkedBackups,
-                                       kNodeReturn,      kRehearsalCopy};
+                                       kNodeReturn,      kRehearsalCopy,   kConfiguredVolumes};
 
 }  // namespace drover::capability
 

@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "common/base/printed_commands.h"
-#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/attention/rules.h"
 #include "controller/model/local_host.h"
@@ -96,23 +95,6 @@ bool MayBeRetired(const State& state, const Sample& sample) {
   });
 }
 
-// For an unfinished rollout that offers a rollback: B2 blocks until the agents can find the data.
-std::string HowToCreateContainers(const Cluster& cluster, const Sample& sample) {
-  if (cluster.rollouts.empty() || cluster.spec.service) return "";
-  const pb::Rollout& last = cluster.rollouts.front();
-  if (last.state() == pb::ROLLOUT_STATE_SUCCEEDED ||
-      std::ranges::count(last.actions(), pb::ACTION_PURPOSE_ROLL_BACK, &pb::Action::purpose) == 0)
-    return "";
-  std::string text;
-  for (const AilingNode& node : sample.ailing) {
-    if (!node.health.lacks_container()) continue;
-    text += "\nBefore a rollback, unless its volume was anonymous, run in project " +
-            node.member.project() + " on " + node.member.host() +
-            ": docker compose up --no-start " + ShellWord(node.member.service());
-  }
-  return text;
-}
-
 void AddFault(const State& state, const Cluster& cluster, const Sample& sample, ItemText text,
               Result* result) {
   pb::Severity severity = pb::SEVERITY_CRITICAL;
@@ -155,7 +137,6 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
       std::ranges::count(text.next_steps, printed::UpdateCluster(cluster.spec.name),
                          &pb::Action::command) == 0)
     text.reason += "\nIf it is gone for good: " + printed::UpdateCluster(cluster.spec.name);
-  text.reason += HowToCreateContainers(cluster, sample);
   // The health of a service comes from the agents.
   const bool agents_pending =
       cluster.spec.service && sample.at - state.started_at < kReconnectGrace;

@@ -131,8 +131,6 @@ class Player {
     } else if (verb == "down") {
       host.StopByHand();
       site_.removed_containers[host.name()] = host.Container().started_at;
-    } else if (verb == "up" && words.back() == "--no-start") {
-      site_.removed_containers.erase(host.name());
     } else if (verb == "start") {
       host.StartByHand();
     } else if (verb == "up" && words.size() == 3) {

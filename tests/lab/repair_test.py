@@ -129,6 +129,14 @@ class LongVersionTest(RepairCase):
         self.expect(self.drover("rollback", ".", "--yes"), 0, "Attaching to it", f"Rolled back to {OLD}")
         self.assert_cluster(OLD)
 
+    def test_a_removed_project_is_rolled_back(self):
+        self.start(node("opensearch", images.reference(OLD), SINGLE).replace("./opensearch-data", "data") + "volumes: {data: {}}\n")
+        self.seed()
+        self.expect(self.drover(*UPGRADE), 0)
+        self.shell(*self.compose, "down")
+        print(self.expect(self.drover("rollback", ".", "--yes"), 0, f"Rolled back to {OLD}"), file=sys.stderr)
+        self.assert_cluster(OLD)
+
     def test_the_volume_was_removed_after_an_upgrade(self):
         self.start(node("opensearch", images.reference(OLD), SINGLE).replace("./opensearch-data", "data") + "volumes: {data: {}}\n")
         self.seed()

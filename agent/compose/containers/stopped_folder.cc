@@ -46,6 +46,21 @@ StatusOr<std::string> FolderOf(const VolumeDetail& volume, const std::string& mo
       "its data. Use a local volume, a bind mount or a volume with type: none and o: bind");
 }
 
+StatusOr<ContainerDetail> ReadConfiguredContainer(ProjectCatalog* catalog,
+                                                  const std::string& project,
+                                                  const std::string& service) {
+  const HostScan scan = catalog->Scan();
+  DROVER_ASSIGN_OR_RETURN(ProjectPlace place, ProjectCatalog::Find(scan, project, service));
+  DROVER_ASSIGN_OR_RETURN(ProjectFiles files, catalog->Open(place));
+  catalog->AddShell(scan, {service}, &files, &place);
+  RunOptions options;
+  options.deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  DROVER_ASSIGN_OR_RETURN(const auto config, catalog->Resolve(place, files, options));
+  if (!config->services.contains(service))
+    return InvalidVolume("The files have no service " + service);
+  return ConfiguredContainer(service, config->services.at(service));
+}
+
 }  // namespace
 
 // What a volume's mount says about its place holds only while a container runs on it, so that the
@@ -101,8 +116,14 @@ ContainerDetail ConfiguredContainer(const std::string& service, const ResolvedSe
 StatusOr<std::string> StoppedFolders::StoppedFolder(const std::string& project,
                                                     const std::string& service,
                                                     const std::string& path, bool to_change) {
-  DROVER_ASSIGN_OR_RETURN(ContainerDetail container,
-                          parts_.catalog->FindContainer(project, service));
+  StatusOr<ContainerDetail> found = parts_.catalog->FindContainer(project, service);
+  if (!found.ok() &&
+      ToOperationError(found.status()).code() == v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE) {
+    DROVER_ASSIGN_OR_RETURN(const ContainerDetail next,
+                            ReadConfiguredContainer(parts_.catalog, project, service));
+    return FolderAt(parts_.engine, next, path, to_change);
+  }
+  DROVER_ASSIGN_OR_RETURN(ContainerDetail container, std::move(found));
   if (container.state != "exited" && container.state != "created" && container.state != "dead") {
     return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
                      "The container " + container.name + " is " + container.state +

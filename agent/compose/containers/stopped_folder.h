@@ -34,7 +34,8 @@ class StoppedFolders {
 
   // The host directory, with symlinks resolved, of `path` in the service's container, which must be
   // stopped. With `to_change`, the mount must be writable. INVALID_PROJECT if only Docker can reach
-  // the directory, or if the mount is a subpath of a volume.
+  // the directory, or if the mount is a subpath of a volume. Without a container, it is what
+  // Compose would mount.
   StatusOr<std::string> StoppedFolder(const std::string& project, const std::string& service,
                                       const std::string& path, bool to_change);
   // See LocateVolume. The container may be running.

@@ -52,14 +52,8 @@ StatusOr<std::string> VolumeOperations::FolderToCopy(const Job& job, const Prepa
   const v1::CopyVolume& verb = job.order.verb().copy_volume();
   const std::string& project = job.order.project();
   if (verb.purpose() == v1::COPY_PURPOSE_CONTAINER) return "";
-  if (verb.or_configured() && prepared.scan.ContainerOf(project, verb.service()) == nullptr) {
-    DROVER_ASSIGN_OR_RETURN(
-        const auto config, parts_.catalog->Resolve(prepared.place, prepared.files, OptionsOf(job)));
-    if (const auto next = config->services.find(verb.service()); next != config->services.end()) {
-      return FolderAt(parts_.engine, ConfiguredContainer(next->first, next->second), verb.path(),
-                      /*to_change=*/false);
-    }
-  }
+  if (!verb.or_configured() && prepared.scan.ContainerOf(project, verb.service()) == nullptr)
+    DROVER_RETURN_IF_ERROR(parts_.catalog->FindContainer(project, verb.service()).status());
   return parts_.folders->StoppedFolder(project, verb.service(), verb.path(), /*to_change=*/false);
 }
 

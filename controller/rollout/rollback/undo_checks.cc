@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
@@ -46,12 +47,16 @@ std::vector<Problem> UnreachableData(const Plan& plan, const World& world) {
     const ServiceView* service = world.Service(member.host, member.project, member.service);
     if (member.volume == VolumeChange::kNone || service == nullptr) continue;
     const ProjectView* project = world.Project(member.host, member.project);
-    if (!service->container && project->error.empty()) {
+    const HostView* host = world.Host(member.host);
+    const bool is_found_by_file = host != nullptr &&
+                                  host->capabilities.contains(capability::kConfiguredVolumes) &&
+                                  service->restore_obstacle == "";
+    if (!service->container && project->error.empty() && !is_found_by_file) {
       problems.push_back(
           {member.name + " has no container, so Drover cannot tell where its data is",
-           "create one without starting it: run " + ComposeCommand(world.Host(member.host)) +
-               " up --no-start " + ShellWord(member.service) + " in " + project->working_dir +
-               " on " + member.host + ". If its volume was anonymous, mount that again instead: " +
+           "create one without starting it: run " + ComposeCommand(host) + " up --no-start " +
+               ShellWord(member.service) + " in " + project->working_dir + " on " + member.host +
+               ". If its volume was anonymous, mount that again instead: " +
                printed::Repair(plan.spec.name)});
     }
     if (!service->container || !service->comparison) continue;
