@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <string>
 
 #include "common/base/log.h"
@@ -94,6 +95,30 @@ std::string StatePath() {
     path += std::string(",routing_table.indices.*.shards.*.") + field;
   }
   return path;
+}
+
+// In a large cluster, one node has copies of only some indexes. If they are many or unknown, one
+// request reads the whole routing table.
+std::vector<std::string> RoutingPathsOfUnhealthyIndexes(RestClient& client) {
+  // OpenSearch accepts a request line of 4 KB, and an escaped name has up to 765 bytes.
+  constexpr size_t kFullList = 2'800, kMostRequests = 8;
+  const nlohmann::json health =
+      AskJson(
+          client,
+          {.path = "/_cluster/health?level=indices&local=true&filter_path=status,indices.*.status"})
+          .value_or(nlohmann::json());
+  std::vector<std::string> lists;
+  for (const auto& index : At(health, {"indices"}).items()) {
+    if (Text(At(index.value(), {"status"})) == "green") continue;
+    if (lists.empty() || lists.back().size() > kFullList) lists.emplace_back();
+    lists.back() += (lists.back().empty() ? "/" : ",") + Escape(index.key());
+  }
+  if (lists.empty() || lists.size() > kMostRequests) lists = {""};
+  const std::string copy = "routing_table.indices.*.shards.*.";
+  std::string query = "?local=true&filter_path=" + copy + "state," + copy + "searchOnly";
+  if (Text(At(health, {"status"})) != "yellow") query += "," + copy + "primary";
+  for (std::string& list : lists) list = "/_cluster/state/routing_table" + list + query;
+  return lists;
 }
 
 const std::vector<RestRequest>& Questions() {
@@ -332,15 +357,18 @@ StatusOr<rollout::HealthView> ObserveHealth(RestClient& client) {
 
 StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bool shards) {
   // With local=true, the cluster manager does not have to send the whole state to that node.
-  std::string path = std::string("/_cluster/state/metadata,") + (shards ? "routing_table," : "") +
-                     "nodes,master_node?local=true&filter_path=master_node,cluster_manager_node,"
-                     "metadata.cluster_coordination";
-  if (shards)
-    path += ",routing_table.indices.*.shards.*.state,routing_table.indices.*.shards.*.searchOnly";
-  DROVER_ASSIGN_OR_RETURN(const nlohmann::json state, AskJson(client, {.path = path}));
+  DROVER_ASSIGN_OR_RETURN(
+      const nlohmann::json state,
+      AskJson(client, {.path = "/_cluster/state/"
+                               "metadata,nodes,master_node?local=true&filter_path=master_node,"
+                               "cluster_manager_node,metadata.cluster_coordination"}));
   rollout::ClusterObservation cluster;
   AddCoordination(state, cluster);
-  cluster.shards = ParseShards(state);
+  if (!shards) return cluster;
+  for (const std::string& path : RoutingPathsOfUnhealthyIndexes(client)) {
+    DROVER_ASSIGN_OR_RETURN(const nlohmann::json table, AskJson(client, {.path = path}));
+    std::ranges::move(ParseShards(table), std::back_inserter(cluster.shards));
+  }
   return cluster;
 }
 

@@ -22,7 +22,7 @@ StatusOr<std::vector<rollout::EndpointView>> IdentifyEndpoints(RestClient& clien
 StatusOr<std::vector<rollout::NodeView>> ObserveNodes(RestClient& client);
 StatusOr<std::vector<rollout::NodeView>> ObserveNodesWithPlugins(RestClient& client);
 
-// See ClusterApi::Health and ObserveState.
+// See ClusterApi::Health and ObserveState. The shards of green indexes may be left out.
 StatusOr<rollout::HealthView> ObserveHealth(RestClient& client);
 StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bool shards);
 

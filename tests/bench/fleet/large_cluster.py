@@ -32,6 +32,10 @@ def snapshot_stats(size, done):
             "total": {"file_count": 40, "size_in_bytes": size}, "start_time_in_millis": 1_700_000_000_000, "time_in_millis": 900}
 
 
+def status_of(index):
+    return "green" if all(copy["state"] == "STARTED" for copies in index["shards"].values() for copy in copies) else "yellow"
+
+
 class SlowNode(Node):
     def __init__(self, number, version, seconds):
         super().__init__(f"search-data-{number:03}", number, version)
@@ -117,6 +121,9 @@ class LargeCluster(PlayedCluster):
         if path.startswith("/_stats"):
             one = {"docs": {"count": 12_000}, "store": {"size_in_bytes": GIGABYTE}}
             return 200, {"indices": {name: {"primaries": one, "total": one} for name in NAMES}}
+        if path.startswith("/_cluster/state/routing_table/"):
+            table = self.copies()
+            return 200, {"routing_table": {"indices": {name: table[name] for name in path.rpartition("/")[2].split(",")}}}
         if path == "/_tasks" and self.restarted:
             task = {"action": "indices:data/write/reindex", "status": {"total": 10**9, "created": int(time.time()) % 10**6}}
             return 200, {"tasks": [task | {"node": "n", "id": 1}]}
@@ -127,6 +134,8 @@ class LargeCluster(PlayedCluster):
         return super().answer(method, path, query, body)
 
     def encode(self, path, query, status, answer):
+        if path == "/_cluster/health" and query.get("level") == "indices":
+            answer = answer | {"indices": {name: {"status": status_of(index)} for name, index in self.copies().items()}}
         # Exclusions are ignored, which can only make a response larger.
         patterns = [pattern.split(".") for pattern in query.get("filter_path", "").split(",") if pattern[:1] not in ("", "-")]
         if patterns and status < 400:

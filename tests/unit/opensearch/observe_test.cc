@@ -183,6 +183,22 @@ TEST_P(Observe, AsksEachQuestionOnce) {
     EXPECT_EQ(server_.Count(line), line == "GET /" ? 3 : 1) << line;
 }
 
+TEST(ObserveState, ReadsTheShardsOfUnhealthyIndexesOrElseAll) {
+  const auto count = [](const Reply& health, const std::string& line) {
+    HttpServer server([&health](const SeenRequest& seen) {
+      if (seen.Line() == "GET /") return Replay("2.19.1", "identity");
+      return seen.Line() == "GET /_cluster/health" ? health : Reply{200, "{}"};
+    });
+    EXPECT_TRUE(ApiOf(SpecOf({server.url()}))->ObserveState(true).ok());
+    return server.Count(line);
+  };
+  const Reply three{200, R"({"indices": {"a": {"status": "yellow"}, "b": {"status": "green"},
+                                         "c": {"status": "red"}}})"};
+  EXPECT_EQ(count(three, "GET /_cluster/state/routing_table/a,c"), 1);
+  EXPECT_EQ(count(three, "GET /_cluster/state/routing_table"), 0);
+  EXPECT_EQ(count({403, "{}"}, "GET /_cluster/state/routing_table"), 1);
+}
+
 TEST(ObserveBlocks, NamesThoseOfTheClusterAndOfIndexes) {
   const auto blocks = [](const Reply& reply) {
     HttpServer server([&reply](const SeenRequest& seen) {
