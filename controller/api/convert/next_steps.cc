@@ -225,6 +225,17 @@ class Adviser {
     if (other != nullptr && may_refer) AddStepsOf(*other, /*may_refer=*/false);
   }
 
+  // A check would block its plan, and no command of Drover's can change that. The check says more.
+  [[nodiscard]] std::string OwnersTaskBefore(const PlanRequest& request) const {
+    if (request.kind == rollout::Kind::kRollback ||
+        FindRoute(now_, request, "").step != RouteStep::kPlan)
+      return "";
+    if (std::ranges::any_of(now_.nodes, &NodeSituation::has_older_file))
+      return "To see which file to correct first.";
+    const bool lacks_backup = !now_.has_repository && !request.own_backup;
+    return lacks_backup && now_.Oldest() != now_.Newest() ? "To choose a backup first." : "";
+  }
+
   // A version alone does not say what becomes of a tag such as 2.19.4-s3.
   void Add(pb::Action step, PlanRequest request) {
     const bool has_suffix = std::ranges::any_of(now_.nodes, [](const NodeSituation& node) {
@@ -236,10 +247,8 @@ class Adviser {
     if (has_suffix && target && upgraded != now_.nodes.end() && request.image.empty() &&
         !request.from_files)
       request.image = upgraded->image;
-    if (request.kind != rollout::Kind::kRollback && !request.repair &&
-        std::ranges::any_of(now_.nodes, &NodeSituation::has_older_file))
-      Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To see which Compose file to correct first.",
-                     printed::Diagnose(now_.cluster)));
+    if (const std::string task = OwnersTaskBefore(request); !task.empty())
+      Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, task, CommandFor(request) + " --dry-run"));
     step.set_command(CommandFor(request));
     Add(step);
   }

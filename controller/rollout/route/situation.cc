@@ -125,6 +125,7 @@ Situation DescribeCluster(const UpgradeHistory& history, const ClusterSpec& spec
   situation.half_replaced = FindHalfReplaced(history);
   situation.emptied = world.unfinished_restore;
   situation.answers = world.cluster_error.empty();
+  situation.has_repository = !spec.snapshot.repository.empty();
   for (const Match& match : MatchMembers(spec, world)) {
     situation.nodes.push_back(DescribeNode(match, spec, world, situation));
     if (situation.open != nullptr) AddProgress(*situation.open, &situation.nodes.back());

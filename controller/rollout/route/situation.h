@@ -42,7 +42,7 @@ struct Situation {
   // A rollback or a revert that has replaced only a part of the data.
   const Rollout* half_replaced = nullptr;
   std::optional<UnfinishedRestore> emptied = std::nullopt;
-  bool answers = false;
+  bool answers = false, has_repository = false;
   std::vector<NodeSituation> nodes = {};
   // The snapshot from before an upgrade that has changed some nodes, and is not finished.
   std::optional<SnapshotOrigin> first_snapshot = std::nullopt;
