@@ -262,9 +262,10 @@ class Adviser {
     const auto needs_start = [&rollout](const NodeSituation& node) {
       return node.is_down && !HasFailedOnImageOf(rollout, node);
     };
-    // A rollback has a route that starts them.
-    const bool is_rollback = rollout.plan->undo && !rollout.plan->Reverts();
-    return !is_rollback && !rollout.plan->request.repair && now_.half_replaced == nullptr &&
+    // The route of a rollback starts them.
+    const bool is_rolling_back = now_.emptied || (rollout.plan->undo && !rollout.plan->Reverts() &&
+                                                  !HasEnded(rollout.phase));
+    return !is_rolling_back && !rollout.plan->request.repair && now_.half_replaced == nullptr &&
            std::ranges::any_of(now_.nodes, needs_start) &&
            FindRoute(now_, rollout::RepairRequest(now_.cluster), "").step == RouteStep::kRepair;
   }
