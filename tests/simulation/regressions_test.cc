@@ -303,6 +303,12 @@ TEST(Regression, NodesThatAnotherControllerHasReturnedGetNewBackups) {
     NodeFillsDisk host=2)");
 }
 
+TEST(Regression, AnAbortedRollbackStartsANodeThatCrashedJustBeforeItsStop) {
+  ExpectNoViolation(R"(seed=10200000561 undo=1 pause_after_first watches hooks
+    NodeKilled host=1 at=4787
+    Abort at=5502)");
+}
+
 TEST(Regression, AReturnDoesNotStopTheOnlyCopyOfANewIndex) {
   ExpectNoViolation(R"(seed=8500002088 restart no_repository clients
     CallsSlow at=32461 lasts=22631

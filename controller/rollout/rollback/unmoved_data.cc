@@ -31,10 +31,14 @@ bool HasOnlyCleanupOfBackups(const Rollout& rollout) {
 
 void RecordRunningNodes(Engine& e, const StopGate& gate) {
   if (!e.plan().undo && !e.plan().request.repair) return;
+  // A node can crash between two passes of the gate, and the stop then keeps Docker from starting
+  // it.
+  const bool keeps_first_pass = !gate.first_pass && !e.plan().StopsAll();
   for (const int i : gate.batch) {
     NodeState& node = e.member(i).node;
-    node.SeenBeforeStop(IsNodeRunning(e, i, gate.world) ||
-                        (node.ran_before_stop() && WasStoppedOnce(e.member(i))));
+    node.SeenBeforeStop(
+        IsNodeRunning(e, i, gate.world) ||
+        (node.ran_before_stop() && (keeps_first_pass || WasStoppedOnce(e.member(i)))));
   }
 }
 
