@@ -129,6 +129,7 @@ std::optional<Ending> ReadEnding(const std::string& output) {
       {"Drover has not upgraded it", Rule::kNothingToDo},
       {"has already ended, and has changed nothing", Rule::kNothingToDo},
       {"\nTo read the log:", Rule::kNothingToDo},
+      {"\nTo go back:\n", Rule::kNothingToDo},
       {"there is nothing to repair", Rule::kNothingToDo}};
   const std::string text = "\n" + output;
   std::optional<Ending> ending;
