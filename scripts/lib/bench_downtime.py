@@ -20,7 +20,7 @@ from drover_lab import clusters, distribution, faults, hosts, images, local, spe
 from drover_lab.shell import LabError, wait_until
 
 HOST = "h1"
-DOWNTIME_AIM, SPACE_LIMIT, RETURN_AIM = 1.15, 1.05, 1.5
+DOWNTIME_AIM, STOCK_AIM, RETURN_AIM, SPACE_LIMIT = 1.1, 1.02, 1.3, 1.05
 PLAIN, DROVER = "docker compose up -d", "Drover"
 RESTART, RETURN = "docker compose restart", "return after a failed start"
 STOCK_FROM, STOCK_TO = "2.19.1", "2.19.4"
@@ -147,7 +147,8 @@ def measure(gigabytes: float, runs: int, log: TextIO, *, stock: bool) -> list[Ro
     label = f"{gigabytes:g} GB" + (", stock JVM options" if stock else "")
     rows: list[Row]
     rows = [*((f"{label}: {way}, seconds", in_parts(median), "", True) for way, median in medians.items()),
-            ratio_row(f"{label}: downtime, Drover / plain", sum(medians[DROVER]) / sum(medians[PLAIN]), DOWNTIME_AIM)]
+            ratio_row(f"{label}: downtime, Drover / plain", sum(medians[DROVER]) / sum(medians[PLAIN]),
+                      STOCK_AIM if stock else DOWNTIME_AIM)]
     if not stock:
         rows += [ratio_row(f"{label}: return / plain restart", sum(medians[RETURN]) / sum(medians[RESTART]), RETURN_AIM),
                  Amount(f"{label}: disk space, after / before", f"{statistics.median(growth):.2f}", SPACE_LIMIT)]
