@@ -40,15 +40,25 @@ struct HealthyTime {
   auto operator<=>(const HealthyTime&) const = default;
 };
 
+// A plan without a watch relies on the start of a node. One that has crashed and was only found
+// running again has shown nothing.
+Millis HealthyTimeOf(const Engine& e, int i) {
+  const Plan& plan = e.plan();
+  const MemberState& m = e.member(i);
+  const bool is_unproven =
+      m.watch.retried_at > m.cells[static_cast<size_t>(Cell::kUp)].started_at &&
+      plan.ChangesImages() && !plan.undo && !plan.request.repair && !plan.request.min_healthy_time;
+  return std::max(plan.min_healthy_time, is_unproven ? e.rules().min_healthy_time : Millis(0));
+}
+
 // One data node has to serve for that long, and so does each node that was tried again. An
 // unattended rollout ends only when every node has.
 std::optional<HealthyTime> PendingHealthyTime(const Engine& e) {
-  if (e.plan().min_healthy_time <= Millis(0)) return std::nullopt;
   std::optional<HealthyTime> first, retried;
   for (int i = 0; i < e.members(); ++i) {
-    if (!IsWatched(e, i)) continue;
+    if (!IsWatched(e, i) || HealthyTimeOf(e, i) <= Millis(0)) continue;
     const NodeWatch& watch = e.member(i).watch;
-    const HealthyTime own{watch.serving_since.value_or(e.now()) + e.plan().min_healthy_time, i};
+    const HealthyTime own{watch.serving_since.value_or(e.now()) + HealthyTimeOf(e, i), i};
     NodeView node;
     node.roles = e.planned(i).roles;
     // The roles of a node that was down when the plan was made are unknown.
@@ -77,7 +87,7 @@ std::optional<verdict::WaitUntil> HealthWait(const Engine& e, const NodeObservat
   const std::optional<HealthyTime> pending = PendingHealthyTime(e);
   if (!pending) return std::nullopt;
   return {{e.planned(pending->node).name + " to stay healthy for " +
-               FormatDuration(e.plan().min_healthy_time),
+               FormatDuration(HealthyTimeOf(e, pending->node)),
            WaitKind::kStaysHealthy, std::min(interval, pending->until - e.now()), pending->until}};
 }
 
