@@ -142,7 +142,7 @@ class RouteFollower {
     if (!has_changed_ || route_.step() != v1::ROUTE_STEP_NONE) SayText();
     switch (route_.step()) {
       case v1::ROUTE_STEP_PLAN:
-        return command_.plan(&route_, is_first_);
+        return command_.plan(&route_, !has_changed_);
       case v1::ROUTE_STEP_REPAIR:
         return command_.request.repair() ? command_.plan(&route_, is_first_)
                                          : RepairOnRoute(session_, args_, route_);

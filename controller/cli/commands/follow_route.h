@@ -14,7 +14,7 @@ struct RoutedCommand {
   v1::FindRouteRequest request;
   std::string typed;  // without --yes and --continue
   // Makes the plan of this route, and runs it. Without a route, the command does what it can alone.
-  // `is_first` is false after a preliminary step.
+  // `is_first` is false after a preliminary step that did more than wait.
   std::function<Exit(const v1::FindRouteResponse* route, bool is_first)> plan;
 };
 
