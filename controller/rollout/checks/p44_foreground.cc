@@ -7,7 +7,7 @@ namespace {
 Finding RunP44(const CheckInput& in) {
   std::vector<Problem> attached, unknown;
   for (const Match& match : in.matches) {
-    if (match.service == nullptr) continue;
+    if (match.service == nullptr || !match.service->container) continue;
     const auto& comparison = match.service->comparison;
     if (!comparison) {
       unknown.push_back(NotCompared(match));
