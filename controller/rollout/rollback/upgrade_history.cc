@@ -247,7 +247,10 @@ const Rollout* UpgradeHistory::LastUpgrade() const {
       return undone;
     if (one.plan->request.kind != Kind::kUpgrade) continue;
     const bool is_open = !HasEnded(one.phase);
-    if (&one == origin || attempted.contains(one.id.str()) || HasRollback(one)) return &one;
+    // An upgrade of mixed versions has only the replicas, and a later one has upgraded those.
+    const bool is_overtaken = origin != nullptr && one.plan->mixed_versions && !one.plan->adopted;
+    if (&one == origin || attempted.contains(one.id.str()) || (HasRollback(one) && !is_overtaken))
+      return &one;
     if (!is_open && !NewImageRan(one) && one.phase != Phase::kSucceeded) continue;
     // An open upgrade that has changed nothing needs only an abort.
     origin = &OriginOf(one);
