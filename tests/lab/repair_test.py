@@ -134,6 +134,10 @@ class LongVersionTest(RepairCase):
         self.seed()
         self.expect(self.drover(*UPGRADE), 0)
         self.shell(*self.compose, "down")
+        write_file(self.directory / "other/unrelated", "")
+        self.edit(f"data:{HOME}", f"./other:{HOME}")
+        self.expect(self.drover("rollback", ".", "--yes"), REFUSED, "B2")
+        self.edit(f"./other:{HOME}", f"data:{HOME}")
         print(self.expect(self.drover("rollback", ".", "--yes"), 0, f"Rolled back to {OLD}"), file=sys.stderr)
         self.assert_cluster(OLD)
 

@@ -50,13 +50,13 @@ std::vector<Problem> UnreachableData(const Plan& plan, const World& world) {
     const HostView* host = world.Host(member.host);
     const bool is_found_by_file = host != nullptr &&
                                   host->capabilities.contains(capability::kConfiguredVolumes) &&
-                                  service->restore_obstacle == "";
+                                  service->node != nullptr && service->node->has_data;
     if (!service->container && project->error.empty() && !is_found_by_file) {
       problems.push_back(
           {member.name + " has no container, so Drover cannot tell where its data is",
            "create one without starting it: run " + ComposeCommand(host) + " up --no-start " +
                ShellWord(member.service) + " in " + project->working_dir + " on " + member.host +
-               ". If its volume was anonymous, mount that again instead: " +
+               ". If its volume was anonymous or another one, mount that again instead: " +
                printed::Repair(plan.spec.name)});
     }
     if (!service->container || !service->comparison) continue;
