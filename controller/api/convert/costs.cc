@@ -84,7 +84,7 @@ std::string CostOfRollback(const Rollout& upgrade, rollout::RollbackMethod metho
       break;
     case kReplicas:
       cost = "rebuilds " + NodesThat(upgrade, &MemberState::NewImageRan) +
-             " from replicas, and loses nothing, if the other nodes are up";
+             " from replicas, and loses nothing, if the other nodes serve every shard";
       break;
     case kVolumeBackups:
       cost = "stops the cluster, and loses any writes since the volume backups";

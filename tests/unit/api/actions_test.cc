@@ -44,16 +44,17 @@ Rollout Failed() {
 }
 
 TEST(ActionsTest, AFailedMemberIsTriedAgainOrLeft) {
-  EXPECT_THAT(Commands(Failed()),
-              ElementsAre("drover rollout resume 7f3c9a1e   # tries os-2 again, after your fix; it "
-                          "fails again unless the cause is fixed",
-                          "drover rollout resume 7f3c9a1e --skip os-2   # continues without os-2; "
-                          "it leaves os-2 as it is, and ends the rollout as FAILED",
-                          "drover rollout abort 7f3c9a1e   # starts stopped nodes, then aborts; it "
-                          "leaves os-1 on 2.19.1",
-                          "drover rollout rollback 7f3c9a1e   # rolls back to 2.17.1; it rebuilds "
-                          "os-1 from replicas, and loses nothing, if the other nodes are up",
-                          "drover logs h2/search/opensearch --tail 200"));
+  EXPECT_THAT(
+      Commands(Failed()),
+      ElementsAre("drover rollout resume 7f3c9a1e   # tries os-2 again, after your fix; it "
+                  "fails again unless the cause is fixed",
+                  "drover rollout resume 7f3c9a1e --skip os-2   # continues without os-2; "
+                  "it leaves os-2 as it is, and ends the rollout as FAILED",
+                  "drover rollout abort 7f3c9a1e   # starts stopped nodes, then aborts; it "
+                  "leaves os-1 on 2.19.1",
+                  "drover rollout rollback 7f3c9a1e   # rolls back to 2.17.1; it rebuilds "
+                  "os-1 from replicas, and loses nothing, if the other nodes serve every shard",
+                  "drover logs h2/search/opensearch --tail 200"));
   const std::vector<pb::Action> actions = ActionsOf(Failed());
   EXPECT_EQ(actions[0].kind(), pb::ACTION_KIND_RESUME);
   EXPECT_EQ(actions[0].member(), "os-2");
@@ -230,7 +231,7 @@ TEST(ActionsTest, ANodeThatHasReturnedLeavesTheRollbackOfTheOthers) {
   EXPECT_EQ(shown.actions(0).kind(), pb::ACTION_KIND_RESUME);
   EXPECT_EQ(shown.actions(2).cost(), "leaves os-1 on 2.19.1");
   EXPECT_EQ(shown.actions(3).cost(),
-            "rebuilds os-1 from replicas, and loses nothing, if the other nodes are up");
+            "rebuilds os-1 from replicas, and loses nothing, if the other nodes serve every shard");
 }
 
 TEST(ActionsTest, AfterAnAttemptHasEmptiedTheNodesTheRollbackNeedsTheSnapshot) {
