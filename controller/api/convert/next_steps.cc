@@ -143,8 +143,7 @@ class Adviser {
         CandidatesOf(rollout, now_.history, ActionsOf(rollout, now_.history));
     if (NeedsRepairFirst(rollout)) {
       Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To start the nodes.",
-                     printed::Repair(now_.cluster),
-                     now_.open == nullptr ? "" : "ends the open rollout"));
+                     printed::Repair(now_.cluster), CostOfRepair(rollout)));
       std::erase_if(candidates, [](const Candidate& one) {
         return one.action.purpose() != pb::ACTION_PURPOSE_ROLL_BACK;
       });
@@ -268,6 +267,16 @@ class Adviser {
     return !is_rolling_back && !rollout.plan->request.repair && now_.half_replaced == nullptr &&
            std::ranges::any_of(now_.nodes, needs_start) &&
            FindRoute(now_, rollout::RepairRequest(now_.cluster), "").step == RouteStep::kRepair;
+  }
+
+  [[nodiscard]] std::string CostOfRepair(const Rollout& rollout) const {
+    std::vector<std::string> costs;
+    if (now_.open != nullptr) costs.emplace_back("ends the open rollout");
+    // A cluster that is down starts on one version.
+    if (!now_.answers && rollout.plan->ChangesVersion() && NewImageRan(rollout) &&
+        !std::ranges::all_of(rollout.members, &rollout::MemberState::NewImageRan))
+      costs.emplace_back("may upgrade the other nodes, so a later rollback would lose writes");
+    return Joined(costs, ", and ");
   }
 
   void AddHostSteps(const std::string& host) {
