@@ -99,7 +99,7 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
     text.command = printed::Diagnose(name);
     text.purpose = pb::ACTION_PURPOSE_DIAGNOSE;
   }
-  if (!WasRestartedAfterCrash(node) || ProgressOf(cluster, node) == nullptr) return text;
+  if (!WasRestartedAfterCrash(node) || cluster.rollouts.empty()) return text;
   const pb::Rollout& last = cluster.rollouts.front();
   if (node.health.restarts() > 1 && last.has_ended_at()) text.reason += IfImageIsAtFault(cluster);
   if (!HasCrashedSinceUpgrade(cluster, node)) return text;
