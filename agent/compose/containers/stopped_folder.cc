@@ -121,7 +121,10 @@ StatusOr<std::string> StoppedFolders::StoppedFolder(const std::string& project,
       ToOperationError(found.status()).code() == v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE) {
     DROVER_ASSIGN_OR_RETURN(const ContainerDetail next,
                             ReadConfiguredContainer(parts_.catalog, project, service));
-    return FolderAt(parts_.engine, next, path, to_change);
+    StatusOr<std::string> folder = FolderAt(parts_.engine, next, path, to_change);
+    if (folder.ok()) return folder;
+    return InvalidVolume(service + " has no container, and its Compose file leads to no data: " +
+                         Message(folder.status()));
   }
   DROVER_ASSIGN_OR_RETURN(ContainerDetail container, std::move(found));
   if (container.state != "exited" && container.state != "created" && container.state != "dead") {
