@@ -169,7 +169,8 @@ bool NeedsOwnSteps(const Cluster& cluster) {
   if (!cluster.rollouts.empty() && !cluster.rollouts.front().has_ended_at())
     return has_fault && cluster.rollouts.front().state() == pb::ROLLOUT_STATE_RESTORING;
   const auto has_crashed = [&cluster](const AilingNode& node) {
-    return HasCrashedSinceUpgrade(cluster, node);
+    return HasCrashedSinceUpgrade(cluster, node) ||
+           (Is(node, health::State::kFailed) && ProgressOf(cluster, node) != nullptr);
   };
   return (has_fault && cluster.has_changing_steps) ||
          sample.fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS ||
