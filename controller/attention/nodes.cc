@@ -182,8 +182,13 @@ void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text)
   const bool is_only_red = cluster.sample &&
                            cluster.sample->fault == pb::ATTENTION_KIND_CLUSTER_RED &&
                            CountMissingNodes(cluster, *cluster.sample) == 0;
-  text->command =
-      is_only_red ? printed::Diagnose(cluster.spec.name) : printed::Repair(cluster.spec.name);
+  const auto is_starting = [](const AilingNode& node) {
+    return Is(node, health::State::kStarting);
+  };
+  const bool is_only_starting = cluster.sample && !cluster.sample->ailing.empty() &&
+                                std::ranges::all_of(cluster.sample->ailing, is_starting);
+  text->command = is_only_red || is_only_starting ? printed::Diagnose(cluster.spec.name)
+                                                  : printed::Repair(cluster.spec.name);
   // The item of that host says what to do.
   const auto is_gone = [&cluster](const Host& host) {
     return !host.connected &&
