@@ -144,8 +144,7 @@ class RouteFollower {
       case v1::ROUTE_STEP_PLAN:
         return command_.plan(&route_, !has_changed_);
       case v1::ROUTE_STEP_REPAIR:
-        return command_.request.repair() ? command_.plan(&route_, is_first_)
-                                         : RepairOnRoute(session_, args_, route_);
+        return command_.request.repair() ? Repair() : RepairOnRoute(session_, args_, route_);
       case v1::ROUTE_STEP_ATTACH:
         return Attach();
       case v1::ROUTE_STEP_RESUME:
@@ -161,6 +160,13 @@ class RouteFollower {
         session_.Fail("refused: this is your decision; nothing was changed");
         return Exit::kRefused;
     }
+  }
+
+  // If the route names the nodes, it may have left out one that has failed.
+  Exit Repair() {
+    const Exit exit = command_.plan(&route_, is_first_);
+    if (exit != Exit::kOk || args_.detach || route_.members().empty()) return exit;
+    return ExitByNodes(session_, command_.request.goal().cluster());
   }
 
   template <typename Request, typename Response>
