@@ -53,9 +53,14 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
   if (service.container) node.image = service.container->image;
   const bool has_failed_before =
       situation.UpgradeFailedOn(node) || WasReplacedByRepair(*situation.history, node.image);
-  node.is_down =
-      (health.needs_start && match.node == nullptr) ||
-      (service.container && KeepsCrashing(health, *service.container, has_failed_before, world.at));
+  // A successful upgrade has accepted the crashes before its end.
+  const Rollout* upgrade = situation.upgrade;
+  const bool is_accepted = service.container && upgrade != nullptr &&
+                           upgrade->phase == Phase::kSucceeded &&
+                           service.container->started_at <= upgrade->ended_at;
+  node.is_down = (health.needs_start && match.node == nullptr) ||
+                 (service.container && !is_accepted &&
+                  KeepsCrashing(health, *service.container, has_failed_before, world.at));
   node.has_failed = node.is_down && health.HasFault();
   node.has_crashed = health::IsFaultOfContainer(health.cause) && service.container &&
                      service.container->restart_count > 0;
