@@ -258,8 +258,10 @@ class Adviser {
 
   // Search comes back sooner that way than by another attempt at the rollout.
   [[nodiscard]] bool NeedsRepairFirst(const Rollout& rollout) const {
-    const auto needs_start = [&rollout](const NodeSituation& node) {
-      return node.is_down && !HasFailedOnImageOf(rollout, node);
+    const auto needs_start = [&](const NodeSituation& node) {
+      const bool crashes_since_upgrade =
+          node.has_crashed && now_.upgrade != nullptr && HasFailedOnImageOf(*now_.upgrade, node);
+      return node.is_down && !crashes_since_upgrade && !HasFailedOnImageOf(rollout, node);
     };
     // The route of a rollback starts them.
     const bool is_rolling_back = now_.emptied || (rollout.plan->undo && !rollout.plan->Reverts() &&
