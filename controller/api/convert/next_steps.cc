@@ -259,8 +259,11 @@ class Adviser {
   // Search comes back sooner that way than by another attempt at the rollout.
   [[nodiscard]] bool NeedsRepairFirst(const Rollout& rollout) const {
     const auto needs_start = [&](const NodeSituation& node) {
+      const auto has_installed_it = [&node](const Rollout& one) {
+        return HasFailedOnImageOf(one, node);
+      };
       const bool crashes_since_upgrade =
-          node.has_crashed && now_.upgrade != nullptr && HasFailedOnImageOf(*now_.upgrade, node);
+          node.has_crashed && std::ranges::any_of(now_.history->rollouts(), has_installed_it);
       return node.is_down && !crashes_since_upgrade && !HasFailedOnImageOf(rollout, node);
     };
     // The route of a rollback starts them.
