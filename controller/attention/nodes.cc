@@ -169,8 +169,8 @@ bool NeedsOwnSteps(const Cluster& cluster) {
   if (!cluster.rollouts.empty() && !cluster.rollouts.front().has_ended_at())
     return has_fault && cluster.rollouts.front().state() == pb::ROLLOUT_STATE_RESTORING;
   const auto has_crashed = [&cluster](const AilingNode& node) {
-    return HasCrashedSinceUpgrade(cluster, node) ||
-           (Is(node, health::State::kFailed) && ProgressOf(cluster, node) != nullptr);
+    return (WasRestartedAfterCrash(node) || Is(node, health::State::kFailed)) &&
+           ProgressOf(cluster, node) != nullptr;
   };
   return (has_fault && cluster.has_changing_steps) ||
          sample.fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS ||
@@ -208,7 +208,9 @@ void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text)
   const bool has_no_other_step = last.repair() ? text->next_steps.empty()
                                                : last.kind() == pb::ROLLOUT_KIND_RESTART &&
                                                      last.state() == pb::ROLLOUT_STATE_RESTORING;
-  if (has_no_other_step && std::ranges::any_of(cluster.sample->ailing, has_failed_again))
+  const bool has_gone_back = last.state() == pb::ROLLOUT_STATE_ROLLED_BACK;
+  if ((has_no_other_step || has_gone_back) &&
+      std::ranges::any_of(cluster.sample->ailing, has_failed_again))
     text->reason += IfImageIsAtFault(cluster);
 }
 
