@@ -215,6 +215,11 @@ Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& sp
   situation.answers = 2 * std::ranges::count(situation.nodes, true, &NodeSituation::is_down) <
                       std::ssize(situation.nodes);
   situation.rollback = MethodOfRollback(situation, nullptr);
+  const auto is_up = [](const NodeSituation& node) { return node.has_agent && !node.is_down; };
+  // Replicas are of use only in a cluster with a quorum.
+  if (situation.rollback == RollbackMethod::kReplicas &&
+      2 * std::ranges::count_if(situation.nodes, is_up) <= std::ssize(situation.nodes))
+    situation.rollback = RollbackMethod::kUnknown;
   if (history.rollouts().empty()) return situation;
   const Rollout& newest = history.rollouts().front();
   // Before a later rollout, the owner may have accepted the loss.
