@@ -231,7 +231,11 @@ Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& sp
   };
   if (std::ranges::none_of(history.rollouts(), is_tagged_by_version)) return situation;
   for (NodeSituation& node : situation.nodes) {
-    if (!node.version && !node.has_failed) node.version = VersionOfTag(node.image);
+    const ServiceView* service =
+        world.Service(node.member.host, node.member.project, node.member.service);
+    const bool has_started = service != nullptr && service->container && service->container->run &&
+                             service->container->run->started;
+    if (!node.version && (!node.has_failed || has_started)) node.version = VersionOfTag(node.image);
   }
   return situation;
 }
