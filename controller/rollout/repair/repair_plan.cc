@@ -59,18 +59,14 @@ bool MayRebuild(const std::vector<DiagnosedNode>& nodes, const World& world) {
          std::ranges::none_of(node.service.environment, bootstraps_alone);
 }
 
-// The version of the data of the nodes that are down, if one has failed and the others would let
-// that version join. A trial has no network, so it cannot show that a newer one would work now.
-std::optional<Version> OwnVersionAfterFailure(const std::vector<DiagnosedNode>& nodes,
-                                              const ClusterObservation& cluster) {
+// The version of the data of the nodes that are down, if the others would let that version join.
+std::optional<Version> OwnVersionIfAccepted(const std::vector<DiagnosedNode>& nodes,
+                                            const ClusterObservation& cluster) {
   std::optional<Version> own;
-  bool has_failed = false;
   for (const DiagnosedNode& node : nodes) {
-    if (!node.down) continue;
-    own = std::max(own, node.data_version);
-    has_failed = has_failed || node.HasFailed();
+    if (node.down) own = std::max(own, node.data_version);
   }
-  if (!own || !has_failed) return std::nullopt;
+  if (!own) return std::nullopt;
   // The others may have no cluster manager, so their data directories count too.
   ClusterObservation others;
   others.indices = cluster.indices;
@@ -203,10 +199,14 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
   const auto& newest =
       std::ranges::max_element(nodes, {}, &DiagnosedNode::data_version)->data_version;
   const bool replaces_image = !request.image.empty();
-  if (const auto own = OwnVersionAfterFailure(nodes, world.cluster);
-      own && own < newest && !replaces_image)
-    targets.push_back({*own});
   add(replaces_image ? upgrade : newest);
+  if (const auto own = OwnVersionIfAccepted(nodes, world.cluster);
+      own && own < newest && !replaces_image) {
+    // A trial has no network, so it cannot show that the newer version would work after a failure.
+    const bool has_failed = std::ranges::any_of(
+        nodes, [](const DiagnosedNode& node) { return node.down && node.HasFailed(); });
+    targets.insert(has_failed ? targets.begin() : targets.end(), {*own});
+  }
   if (request.restored) return targets;
   // The owner may have adapted the configuration to the new version already.
   const std::optional<Version> wanted = upgrade ? upgrade : nodes.front().image_version;
