@@ -199,7 +199,13 @@ Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rol
   }
   for (const RepairTarget& target :
        rollout::RepairTargets(report->nodes, draft.spec, world, upgrade, draft.request)) {
-    if (PlanIfAllStart(agents, draft, world, target, upgrade.value_or(target.version), report))
+    const rollout::Version final_version = upgrade.value_or(target.version);
+    if (PlanIfAllStart(agents, draft, world, target, final_version, report)) break;
+    if (target.rebuilds || !draft.request.image.empty() || draft.spec.external_files) continue;
+    rollout::Plan other = draft;
+    other.request.image = rollout::ImageOfRunningNodes(report->nodes, target.version);
+    if (!other.request.image.empty() &&
+        PlanIfAllStart(agents, other, world, target, final_version, report))
       break;
   }
   return OkStatus();

@@ -12,6 +12,7 @@
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/versions/stay.h"
+#include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/repair/advice.h"
 #include "controller/rollout/returning/join_rules.h"
 #include "controller/rollout/rollback/restore_check.h"
@@ -214,6 +215,22 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
   if (const auto others = LowestVersion(world.cluster); others && MayRebuild(nodes, world))
     targets.push_back({*others, true});
   return targets;
+}
+
+std::string ImageOfRunningNodes(const std::vector<DiagnosedNode>& nodes, const Version& version) {
+  std::set<std::string> images;
+  for (const DiagnosedNode& node : nodes) {
+    if (!node.down && node.data_version == version && node.service.container)
+      images.insert(node.service.container->image);
+  }
+  if (images.size() != 1) return "";
+  const std::string& image = *images.begin();
+  const auto fits = [&](const DiagnosedNode& node) {
+    const std::string& own = node.service.image;
+    return !node.down || (node.data_version == version && !node.service.built && own != image &&
+                          ParseImage(own).repository == ParseImage(image).repository);
+  };
+  return std::ranges::all_of(nodes, fits) ? image : "";
 }
 
 PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target,

@@ -34,6 +34,10 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
                                         const std::optional<Version>& upgrade,
                                         const PlanRequest& request = {});
 
+// The image of the running nodes, if they all have the same one, and it is another tag than the
+// nodes that are down have for the same version. Otherwise empty.
+std::string ImageOfRunningNodes(const std::vector<DiagnosedNode>& nodes, const Version& version);
+
 // `project` has the image that it gets, and what an edit to that would do.
 PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target,
                            const ProjectView& project);
