@@ -156,10 +156,8 @@ class Adviser {
       const rollout::Route route = FindRoute(now_, *one.request, "");
       if (route.step == RouteStep::kDecision) {
         AddChoices(route, *one.request, may_refer);
-      } else if (rollout.refused == rollout::Refused::kCheck &&
-                 one.action.purpose() != pb::ACTION_PURPOSE_ROLL_BACK &&
-                 !one.request->image.empty() && now_.Newest()) {
-        AddUpgradeToNewest(*one.request);  // a check has refused that image
+      } else if (WouldFailCheck(rollout, one, route)) {
+        AddUpgradeToNewest(*one.request);
       } else if (route.step != RouteStep::kNone) {
         Add(one.action, *one.request);
       }
@@ -203,6 +201,16 @@ class Adviser {
     });
   }
 
+  // A check has refused that image before, and a restart needs nodes of one version.
+  [[nodiscard]] bool WouldFailCheck(const Rollout& rollout, const Candidate& one,
+                                    const rollout::Route& route) const {
+    if (!one.request || !now_.Newest() || one.action.purpose() == pb::ACTION_PURPOSE_ROLL_BACK)
+      return false;
+    if (rollout.refused == rollout::Refused::kCheck && !one.request->image.empty()) return true;
+    return one.request->kind == rollout::Kind::kRestart && route.step == RouteStep::kPlan &&
+           now_.Oldest() != now_.Newest();
+  }
+
   // A node that has only exited gets a repair, which finds out why.
   [[nodiscard]] bool HasCrashedSince(const Rollout& upgrade) const {
     return upgrade.phase == rollout::Phase::kSucceeded && IsAtFault(upgrade) &&
@@ -211,6 +219,8 @@ class Adviser {
 
   void AddUpgradeToNewest(PlanRequest request) {
     request.to_version = now_.Newest().value_or(rollout::Version()).ToString();
+    request.kind = rollout::Kind::kUpgrade;
+    request.members.clear();
     request.image.clear();
     Add(MakeAction(pb::ACTION_PURPOSE_UPGRADE_REMAINING,
                    "Goes on with the newest version that a node has run.", ""),
