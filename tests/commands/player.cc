@@ -131,6 +131,9 @@ class Player {
     } else if (verb == "down") {
       host.StopByHand();
       site_.removed_containers[host.name()] = host.Container().started_at;
+    } else if (verb == "wipe") {
+      host.StopByHand();
+      host.DeleteData();
     } else if (verb == "start") {
       host.StartByHand();
     } else if (verb == "up" && words.size() == 3) {

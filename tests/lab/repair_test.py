@@ -153,6 +153,17 @@ class LongVersionTest(RepairCase):
         self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes"), 0)
         self.assert_cluster(OLD)
 
+    def test_a_rollback_of_an_empty_volume_is_not_reverted(self):
+        self.start(node("opensearch", images.reference(OLD), SINGLE).replace("./opensearch-data", "data") + "volumes: {data: {}}\n")
+        self.seed()
+        self.expect(self.drover(*UPGRADE), 0)
+        self.shell(*self.compose, "down", "-v")
+        self.expect(self.drover("rollback", ".", "--yes"), REFUSED, "up --no-start")
+        self.shell(*self.compose, "up", "--no-start")
+        self.assertNotIn("rollout revert", self.expect(self.drover("rollback", ".", "--yes"), 0, f"Rolled back to {OLD}"))
+        self.expect(self.drover("rollout", "revert", ".", "--yes"), 1, "nothing to revert")
+        self.assert_cluster(OLD)
+
     def test_3_on_data_of_1(self):
         self.start_one("1.3.20")
         self.edit("1.3.20", "3.8.0")

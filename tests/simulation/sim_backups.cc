@@ -77,13 +77,17 @@ rollout::OperationEnd SimHost::Restore(const rollout::RestoreVolume& restore) {
   return end;
 }
 
+void SimHost::DeleteData() {
+  opened_by_.clear();
+  damaged_ = false;
+  cluster_.EmptyVolume(index_);
+}
+
 rollout::OperationEnd SimHost::Empty(const rollout::SetAsideVolume& aside) {
   if (running_) return VolumeInUse();
   if (!set_aside_.contains(aside.name)) {
     SetAside(aside.name);
-    opened_by_.clear();
-    damaged_ = false;
-    cluster_.EmptyVolume(index_);
+    DeleteData();
   }
   rollout::OperationEnd end;
   end.aside = "/kept/" + aside.name;

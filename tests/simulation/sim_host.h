@@ -145,6 +145,8 @@ class SimHost {
   void UpByHand(const std::string& tag);
   // `docker compose stop`
   void StopByHand();
+  // Of a stopped node.
+  void DeleteData();
   // Its node is no part of the cluster until UpByHand.
   void Retire() {
     StopByHand();

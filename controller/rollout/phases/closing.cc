@@ -114,12 +114,14 @@ std::vector<StackProblem> ProblemsLeft(const Rollout& rollout) {
     return {
         {"this copy can write to the snapshot repositories of the original cluster: "
          "unregister them here, or keep the nodes stopped"}};
-  if (!IsRevertible(rollout) || HasRestoredEveryVolume(rollout)) return rollout.stack.problems;
+  if (!HasReplacedData(rollout) || HasRestoredEveryVolume(rollout)) return rollout.stack.problems;
   return {
       {"the rollback has replaced data and is not finished, so indexes may be missing. To "
        "finish it: " +
        printed::Rollback(rollout.plan->spec.name) +
-       "; to get the retained data back: " + printed::Revert(rollout.id.str())}};
+       (IsRevertible(rollout)
+            ? "; to get the retained data back: " + printed::Revert(rollout.id.str())
+            : "")}};
 }
 
 }  // namespace drover::rollout

@@ -120,6 +120,7 @@ struct PlannedMember {
   std::string container = {};
   bool recreates = false;          // a repair replaces its container, even if Compose would keep it
   bool data_was_replaced = false;  // its container has other data mounted than a repair has tried
+  bool had_no_data = false;        // a rollback has found its volume empty
   bool operator==(const PlannedMember&) const = default;
 };
 

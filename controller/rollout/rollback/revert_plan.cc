@@ -45,6 +45,10 @@ PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& 
   }
   member.volume = data_replaced ? VolumeChange::kRestore : VolumeChange::kNone;
   member.note = data_replaced ? "gets its data from before the rollback" : "keeps its data";
+  if (data_replaced && member.had_no_data) {
+    member.volume = VolumeChange::kSetAside;
+    member.note = "starts on an empty volume, as it had before the rollback";
+  }
   return member;
 }
 
@@ -87,9 +91,16 @@ std::string DescribeLaterAttempts(const Rollout& first, const std::vector<Rollou
 
 std::string RetainedName(const RolloutId& rollback) { return "drover-" + rollback.str(); }
 
-bool IsRevertible(const Rollout& rollout) {
+bool HasReplacedData(const Rollout& rollout) {
   return rollout.plan->undo && !rollout.plan->Reverts() && !UndoesUpgradeByHand(*rollout.plan) &&
          !NodesWithReplacedData(rollout).empty();
+}
+
+bool IsRevertible(const Rollout& rollout) {
+  const Plan& plan = *rollout.plan;
+  return HasReplacedData(rollout) &&
+         (!plan.StopsAll() || !plan.undo->first_attempt.empty() ||
+          !std::ranges::all_of(plan.members, &PlannedMember::had_no_data));
 }
 
 StatusOr<const Rollout*> FindRollbackToRevert(const RolloutId& named,

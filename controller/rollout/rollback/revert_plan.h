@@ -15,6 +15,9 @@ namespace drover::rollout {
 std::string RetainedName(const RolloutId& rollback);
 
 // Whether it is a rollback that has begun to replace data.
+bool HasReplacedData(const Rollout& rollout);
+
+// The same, unless it has retained only empty volumes.
 bool IsRevertible(const Rollout& rollout);
 
 // The rollback whose retained data is that of the upgraded cluster: `named`, or the first of

@@ -129,6 +129,9 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   const bool has_container = service != nullptr && service->container;
   member.image_id = has_container ? service->container->image_id : "";
   member.data_path = DataPathOf(was, world);
+  member.had_no_data = service != nullptr && service->node != nullptr && !service->node->has_data &&
+                       !service->node->directory.empty() && service->node->unreadable.empty() &&
+                       service->node->mounted_directory.empty();
   // An earlier rollback may have given it another one, and a revert returns to the present one.
   const NodeView* node = NodeOf(was, world.cluster.nodes);
   if (node != nullptr && was.node_id.empty()) member.roles = node->roles;
