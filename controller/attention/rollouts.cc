@@ -21,7 +21,9 @@ std::string Title(const pb::Rollout& rollout) {
   const bool changes =
       !rollout.to_version().empty() && rollout.to_version() != rollout.from_version();
   return rollout.cluster() + ": " +
-         (rollout.repair() ? "repair" : EnumWord(pb::RolloutKind_Name(rollout.kind()))) +
+         (rollout.repair()             ? "repair"
+          : !rollout.reverts().empty() ? "revert"
+                                       : EnumWord(pb::RolloutKind_Name(rollout.kind()))) +
          (changes ? " " + rollout.from_version() + " → " + rollout.to_version() : "");
 }
 
