@@ -1,5 +1,7 @@
 #include "controller/cli/commands/repair.h"
 
+#include <algorithm>
+
 #include "common/base/printed_commands.h"
 #include "common/base/version_range.h"
 #include "common/base/words.h"
@@ -188,10 +190,14 @@ Exit StartDownNodes(Session& session, const RepairArgs& args, const std::functio
   }
   if (!response.has_plan() || IsBlocked(response.plan())) {
     session.Show(response, RenderRepair(response, session.OutView()));
+    const bool needs_fix = std::ranges::none_of(response.advice(), [](const v1::Advice& one) {
+      return one.command().ends_with(" --continue");
+    });
     session.Say(args.has_moved
                     ? "The data is on its volume, but OpenSearch is stopped. After a fix: " +
                           printed::Repair(session.local()->cluster)
-                    : "Nothing was changed. After a fix, run the same command again.");
+                    : std::string("Nothing was changed.") +
+                          (needs_fix ? " After a fix, run the same command again." : ""));
     return args.has_moved ? Exit::kError : Exit::kRefused;
   }
   session.Explain(RenderRepair(response, ExplanationView(session)));
