@@ -339,7 +339,7 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   if (stale && plan.request.kind == Kind::kRestart) {
     offer->Add(pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan, and asks.",
                plan.request.from_files ? printed::Upgrade(cluster) + target
-                                       : printed::Restart(cluster) + image);
+                                       : rollout::RestartCommand(plan.spec, plan.request.image));
     return offer->Show();
   }
   if (stale && upgrade && !offer->CanRollBack()) {

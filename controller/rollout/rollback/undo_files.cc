@@ -82,7 +82,7 @@ std::string HowToReturnToImage(const Plan& plan) {
   }
   if (first.from_image == first.to_image) {
     return "the tag has moved, so name the previous image by its digest: " +
-           printed::Restart(plan.spec.name, first.from_image) + "@sha256:…";
+           RestartCommand(plan.spec) + " --image " + ShellWord(first.from_image) + "@sha256:…";
   }
   return RestartCommand(plan.spec, first.from_image);
 }
