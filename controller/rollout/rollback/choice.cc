@@ -67,7 +67,9 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
   Rollout& upgrade = choice.upgrade;
   DROVER_ASSIGN_OR_RETURN(const int tier, TierAfterAttempts(history, id, wanted));
   const auto explained = [&](const Status& status) {
-    if (status.ok() || !history.FinishesUpgradeByHand(*stored)) return status;
+    // A rollout that is still at work is refused for that reason alone.
+    const bool rests = HasEnded(stored->phase) || stored->phase == Phase::kPaused;
+    if (status.ok() || !rests || !history.FinishesUpgradeByHand(*stored)) return status;
     return FailedPrecondition(
         NoBackupOfUpgradeByHand("the nodes that ran " + stored->plan->Target() + " first") + "; " +
         Message(status));
