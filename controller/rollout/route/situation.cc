@@ -13,17 +13,6 @@
 namespace drover::rollout {
 namespace {
 
-// Between two such crashes, a node serves too briefly for the checks and gates of a rollout.
-// The Engine forgets its count at each start, so an earlier failure of the image counts as the
-// first crash.
-bool KeepsCrashing(const health::NodeHealth& health, const ContainerView& container,
-                   bool has_failed_before, Time now) {
-  constexpr Millis kShortRun = std::chrono::minutes(2);
-  return health::IsFaultOfContainer(health.cause) &&
-         container.restart_count > (has_failed_before ? 0 : 1) &&
-         now - container.started_at < kShortRun;
-}
-
 bool WasReplacedByRepair(const UpgradeHistory& history, const std::string& image) {
   const auto replaces_it = [&image](const PlannedMember& node) {
     return node.from_image == image && node.to_image != image;
@@ -31,6 +20,22 @@ bool WasReplacedByRepair(const UpgradeHistory& history, const std::string& image
   return std::ranges::any_of(history.rollouts(), [&](const Rollout& one) {
     return one.plan->request.repair && std::ranges::any_of(one.plan->members, replaces_it);
   });
+}
+
+// Between two such crashes, a node serves too briefly for the checks and gates of a rollout.
+bool KeepsCrashing(const NodeSituation& node, const ContainerView& container,
+                   const Situation& situation, Time now) {
+  constexpr Millis kShortRun = std::chrono::minutes(2);
+  if (now - container.started_at >= kShortRun) return false;
+  // A successful upgrade has accepted the crashes before its end.
+  const Rollout* upgrade = situation.upgrade;
+  if (upgrade != nullptr && upgrade->phase == Phase::kSucceeded &&
+      container.started_at <= upgrade->ended_at)
+    return false;
+  // The Engine forgets its count at each start, so an earlier failure of the image counts as the
+  // first crash.
+  return container.restart_count > 1 || situation.UpgradeFailedOn(node) ||
+         WasReplacedByRepair(*situation.history, node.image);
 }
 
 NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& world,
@@ -51,19 +56,12 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
   node.file_image = service.image;
   node.has_older_file = FileNamesOlderVersion(service);
   if (service.container) node.image = service.container->image;
-  const bool has_failed_before =
-      situation.UpgradeFailedOn(node) || WasReplacedByRepair(*situation.history, node.image);
-  // A successful upgrade has accepted the crashes before its end.
-  const Rollout* upgrade = situation.upgrade;
-  const bool is_accepted = service.container && upgrade != nullptr &&
-                           upgrade->phase == Phase::kSucceeded &&
-                           service.container->started_at <= upgrade->ended_at;
-  node.is_down = (health.needs_start && match.node == nullptr) ||
-                 (service.container && !is_accepted &&
-                  KeepsCrashing(health, *service.container, has_failed_before, world.at));
-  node.has_failed = node.is_down && health.HasFault();
   node.has_crashed = health::IsFaultOfContainer(health.cause) && service.container &&
                      service.container->restart_count > 0;
+  node.is_down = (health.needs_start && match.node == nullptr) ||
+                 (node.has_crashed && service.container &&
+                  KeepsCrashing(node, *service.container, situation, world.at));
+  node.has_failed = node.is_down && health.HasFault();
   node.is_stuck = !node.is_down && IsStuck(service, health, world);
   const auto is_newer = [&](const NodeView& other) {
     return ParseVersion(other.version) > node.version;
