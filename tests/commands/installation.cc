@@ -8,6 +8,7 @@
 #include <iterator>
 #include <sstream>
 #include <thread>
+#include <utility>
 
 #include "common/base/log.h"
 #include "controller/api/control_server.h"
@@ -17,6 +18,7 @@
 #include "controller/driver/live_coordinator.h"
 #include "controller/store/store.h"
 #include "tests/commands/no_certificates.h"
+#include "tests/commands/screen.h"
 #include "tests/commands/site_cluster.h"
 
 namespace drover::commands {
@@ -31,9 +33,9 @@ void Require(const Status& status) {
   if (!status.ok()) throw std::runtime_error(status.ToString());
 }
 
-Result RunCli(const std::string& command, cli::Interrupts& interrupts) {
+Result RunCli(const std::string& command, cli::Interrupts& interrupts, Screen& screen) {
   std::istringstream words(command), in;
-  std::ostringstream out;
+  std::ostream out(&screen);
   cli::Environment env;
   env.in = &in;
   env.out = env.err = &out;
@@ -43,7 +45,7 @@ Result RunCli(const std::string& command, cli::Interrupts& interrupts) {
   env.sleep = [](Millis time) { VirtualTime::Get().Sleep(time); };
   const std::vector<std::string> arguments(std::istream_iterator<std::string>(words), {});
   const int exit = static_cast<int>(cli::Run(arguments, env));
-  const std::string text = out.str();
+  const std::string text = screen.Text();
   return {exit, text, text.substr(text.rfind('\n', text.size() - 2) + 1)};
 }
 
@@ -262,7 +264,14 @@ void Installation::RunCaller(const std::function<void(cli::Interrupts&)>& caller
 Result Installation::Drover(const std::string& command, const std::function<bool()>& during) {
   Result result;
   const std::string line = command + " --address unix://" + directory_ + "/control.sock";
-  RunCaller([&](cli::Interrupts& interrupts) { result = RunCli(line, interrupts); }, during);
+  Screen screen;
+  const auto goes_on = [&] {
+    if (!during || during()) return true;
+    screen.Await(std::exchange(awaited_output, ""));
+    return false;
+  };
+  RunCaller([&](cli::Interrupts& interrupts) { result = RunCli(line, interrupts, screen); },
+            goes_on);
   return result;
 }
 

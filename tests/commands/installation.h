@@ -34,6 +34,8 @@ class Installation {
   // each step, and returns false to interrupt it.
   Result Drover(const std::string& command, const std::function<bool()>& during = nullptr);
   Result DroverFor(Millis time, const std::string& command);
+  // The next interruption waits until the command has printed this.
+  std::string awaited_output;
 
   void Pass(Millis time);
   // Until every rollout has paused or ended, or for that long.

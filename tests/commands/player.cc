@@ -79,6 +79,10 @@ class Player {
     const std::string& verb = words.front();
     const std::function<bool()> during = Interruption(step);
     site_.on_comparison = StartMeanwhile(step);
+    for (const std::string& detail : step.details) {
+      if (detail.starts_with("shows "))
+        owner_.drover.awaited_output = detail.substr(detail.find(' ') + 1);
+    }
     if (verb == "drover") {
       const std::vector<std::string>& ids = owner_.drover.rollout_ids();
       owner_.Type(absl::StrReplaceAll(step.line, {{"REPOSITORY", simulation::kRepository},
@@ -201,8 +205,8 @@ class Player {
     const std::string wanted = detail.substr(std::min(what.size() + 1, detail.size()));
     if (what == "exit" || what == "runs" || what == "documents") {
       oracle_.Require(Seen(what) == wanted, "expected: `" + detail + "`, and saw " + Seen(what));
-    } else if (what == "says" || what == "omits") {
-      oracle_.Require(absl::StrContains(owner_.last_result.output, wanted) == (what == "says"),
+    } else if (what == "says" || what == "shows" || what == "omits") {
+      oracle_.Require(absl::StrContains(owner_.last_result.output, wanted) == (what != "omits"),
                       "expected: `" + detail + "`");
     } else {
       oracle_.Require(what == "interrupt" || detail.starts_with("meanwhile start os-"),
