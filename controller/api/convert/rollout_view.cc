@@ -7,6 +7,7 @@
 
 #include "common/base/words.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_refusal.h"
 
 namespace drover::api {
 namespace {
@@ -112,6 +113,8 @@ std::string RollbackNow(const Rollout& rollout) {
                ? "none is needed: the version stays"
                : "none is needed: the image stays, so any node can be started again";
   }
+  if (rollout::IsPartialRepair(*rollout.plan))
+    return "none: this repair has no backup of a whole cluster on one version";
   if (rollout::HasReturned(rollout) && !rollout::NewImageRan(rollout)) return "";
   if (!rollout::NewImageRan(rollout))
     return HasEnded(rollout.phase) ? "" : "abort (tier 0), the old image starts again, no loss";

@@ -11,20 +11,24 @@ std::string NoBackupOfUpgradeByHand(const std::string& nodes) {
   return "Drover did not upgrade " + nodes + ", so it has no backup from before that";
 }
 
+bool IsPartialRepair(const Plan& plan) {
+  return plan.request.repair && (!plan.others.empty() || plan.mixed_versions);
+}
+
 Status CheckUndoable(const Rollout& undone) {
   const std::string id = undone.id.str();
   if (undone.plan->request.restored)
     return FailedPrecondition(
         "restore " + id +
         " cannot be rolled back. To find the data that it has replaced: drover leftovers");
-  const bool is_repair = undone.plan->request.repair;
-  if (is_repair && (!undone.plan->others.empty() || undone.plan->mixed_versions)) {
+  if (IsPartialRepair(*undone.plan)) {
     return FailedPrecondition(
         "repair " + id +
         " cannot be rolled back: it has no backup of a whole cluster on one version. "
         "To roll back an earlier upgrade, find its ID with: drover rollout ls");
   }
-  if (!is_repair && undone.plan->ChangesImages() && !undone.plan->ChangesVersion()) {
+  if (!undone.plan->request.repair && undone.plan->ChangesImages() &&
+      !undone.plan->ChangesVersion()) {
     return FailedPrecondition("rollout " + id +
                               " kept the version, so no data has to be rolled back. To return to "
                               "the previous image: " +

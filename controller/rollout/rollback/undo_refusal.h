@@ -6,6 +6,9 @@
 
 namespace drover::rollout {
 
+// It has no backup of a whole cluster on one version.
+bool IsPartialRepair(const Plan& plan);
+
 // FAILED_PRECONDITION says what to do instead.
 Status CheckUndoable(const Rollout& undone);
 
