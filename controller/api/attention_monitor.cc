@@ -67,8 +67,11 @@ bool IsRunningRollout(const rollout::Rollout& rollout) {
 }
 
 void FindStepsOfCluster(const jobs::Parts& parts, attention::Cluster* cluster) {
+  cluster->next_steps.Clear();
+  if (!cluster->sample || !attention::NeedsOwnSteps(*cluster)) return;
+  const std::string& versions = cluster->sample->version;  // "2.19.1, 2.19.4"
   cluster->next_steps =
-      attention::NeedsOwnSteps(*cluster) ? StepsOfCluster(parts, cluster->spec.name) : ActionList();
+      StepsOfCluster(parts, cluster->spec.name, versions.substr(0, versions.find(',')));
 }
 
 Status ReadRejectedPatch(store::RolloutStore& store, const std::string& name,

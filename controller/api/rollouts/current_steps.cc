@@ -11,13 +11,15 @@ namespace {
 
 // Does not call `use` if a read fails.
 void WithSituation(const jobs::Parts& parts, const std::string& cluster,
+                   const std::string& seen_version,
                    const std::function<void(const rollout::Situation&)>& use) {
   const auto spec = parts.coordinator->AppliedFile(cluster);
   if (!spec || spec->service) return;
   const auto history = driver::LoadHistory(*parts.rollouts, cluster);
   if (!history.ok()) return;
-  use(rollout::ReportedSituation(
-      *history, *spec, driver::ReportedWorld(*parts.agents, *spec, "").hosts, parts.clock->Now()));
+  use(rollout::ReportedSituation(*history, *spec,
+                                 driver::ReportedWorld(*parts.agents, *spec, "").hosts,
+                                 parts.clock->Now(), rollout::ParseVersion(seen_version)));
 }
 
 }  // namespace
@@ -33,7 +35,7 @@ bool HasChangingSteps(const rollout::Rollout& rollout) {
 void UpdateNextSteps(const jobs::Parts& parts, const rollout::Rollout& rollout,
                      control::v1::Rollout* out) {
   if (!HasChangingSteps(rollout)) return;
-  WithSituation(parts, rollout.plan->spec.name, [&](const rollout::Situation& now) {
+  WithSituation(parts, rollout.plan->spec.name, "", [&](const rollout::Situation& now) {
     const rollout::Rollout* stored = now.history->Find(rollout.id.str());
     if (stored == nullptr ||
         (stored != now.open && stored != now.upgrade && stored != &now.history->rollouts().front()))
@@ -43,9 +45,10 @@ void UpdateNextSteps(const jobs::Parts& parts, const rollout::Rollout& rollout,
   });
 }
 
-ActionList StepsOfCluster(const jobs::Parts& parts, const std::string& cluster) {
+ActionList StepsOfCluster(const jobs::Parts& parts, const std::string& cluster,
+                          const std::string& seen_version) {
   ActionList steps;
-  WithSituation(parts, cluster,
+  WithSituation(parts, cluster, seen_version,
                 [&steps](const rollout::Situation& now) { steps = NextSteps(now); });
   return steps;
 }

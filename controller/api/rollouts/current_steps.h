@@ -15,8 +15,9 @@ bool HasChangingSteps(const rollout::Rollout& rollout);
 void UpdateNextSteps(const jobs::Parts& parts, const rollout::Rollout& rollout,
                      control::v1::Rollout* out);
 
-// Those of the cluster as a whole; empty if a read fails.
-ActionList StepsOfCluster(const jobs::Parts& parts, const std::string& cluster);
+// Those of the cluster as a whole; empty if a read fails. `seen_version` may be empty.
+ActionList StepsOfCluster(const jobs::Parts& parts, const std::string& cluster,
+                          const std::string& seen_version);
 
 }  // namespace drover::api
 

@@ -136,6 +136,28 @@ Situation DescribeCluster(const UpgradeHistory& history, const ClusterSpec& spec
   return situation;
 }
 
+// A vendor's are not.
+bool AreTagsVersions(const Situation& situation, const std::optional<Version>& seen) {
+  const auto was_so = [](const Rollout& one) {
+    return !one.plan->members.empty() && VersionOfTag(one.plan->members.back().from_image) ==
+                                             ParseVersion(one.plan->from_version);
+  };
+  const auto is_so = [&seen](const NodeSituation& node) {
+    return seen && VersionOfTag(node.image) == seen;
+  };
+  return std::ranges::any_of(situation.history->rollouts(), was_so) ||
+         std::ranges::any_of(situation.nodes, is_so);
+}
+
+std::optional<Version> ReportedVersion(const NodeSituation& node, const World& world) {
+  const ServiceView* service =
+      world.Service(node.member.host, node.member.project, node.member.service);
+  if (service == nullptr || !service->container) return std::nullopt;
+  const health::NodeRun run = service->container->run.value_or(health::NodeRun());
+  // A node that has failed may not have opened its data.
+  return !node.has_failed || run.started ? VersionOfTag(node.image) : std::nullopt;
+}
+
 }  // namespace
 
 bool HasPlannedImages(const NodeSituation& node) {
@@ -200,7 +222,8 @@ Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
 }
 
 Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& spec,
-                            std::vector<HostView> hosts, Time now) {
+                            std::vector<HostView> hosts, Time now,
+                            const std::optional<Version>& seen) {
   World world;
   world.at = now;
   world.cluster_error = "the cluster was not asked";
@@ -218,22 +241,12 @@ Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& sp
   if (situation.rollback == RollbackMethod::kReplicas &&
       2 * std::ranges::count_if(situation.nodes, is_up) <= std::ssize(situation.nodes))
     situation.rollback = RollbackMethod::kUnknown;
-  if (history.rollouts().empty()) return situation;
-  const Rollout& newest = history.rollouts().front();
   // Before a later rollout, the owner may have accepted the loss.
-  if (newest.plan->undo) situation.emptied = history.FindUnfinishedRestore();
-  // A vendor's tag is no version, and a node that has failed may not have opened its data.
-  const auto is_tagged_by_version = [](const Rollout& one) {
-    return !one.plan->members.empty() && VersionOfTag(one.plan->members.back().from_image) ==
-                                             ParseVersion(one.plan->from_version);
-  };
-  if (std::ranges::none_of(history.rollouts(), is_tagged_by_version)) return situation;
+  if (!history.rollouts().empty() && history.rollouts().front().plan->undo)
+    situation.emptied = history.FindUnfinishedRestore();
+  if (!AreTagsVersions(situation, seen)) return situation;
   for (NodeSituation& node : situation.nodes) {
-    const ServiceView* service =
-        world.Service(node.member.host, node.member.project, node.member.service);
-    const bool has_started = service != nullptr && service->container && service->container->run &&
-                             service->container->run->started;
-    if (!node.version && (!node.has_failed || has_started)) node.version = VersionOfTag(node.image);
+    if (!node.version) node.version = ReportedVersion(node, world);
   }
   return situation;
 }

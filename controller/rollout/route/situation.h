@@ -67,9 +67,11 @@ struct Situation {
 Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec, const World& world);
 
 // From the agents' last reports alone, for advice: nobody is asked, so tags stand for versions, and
-// the cluster counts as answering while most nodes run.
+// the cluster counts as answering while most nodes run. `seen` is a version that the cluster has
+// reported, if one is known.
 Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& spec,
-                            std::vector<HostView> hosts, Time now);
+                            std::vector<HostView> hosts, Time now,
+                            const std::optional<Version>& seen);
 
 }  // namespace drover::rollout
 
