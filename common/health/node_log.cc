@@ -299,6 +299,15 @@ bool LogsFailure(const std::vector<std::string>& log) {
   return AfterLast(lines, MarksFailure) > AfterLast(lines, IsStartedLine);
 }
 
+std::string VersionOfNewerData(const std::string& root_cause) {
+  constexpr std::string_view kRefusal = "cannot downgrade a node from version [";
+  const size_t found = root_cause.find(kRefusal);
+  const size_t end = root_cause.find(']', found);
+  if (end == std::string::npos) return "";
+  const size_t begin = found + kRefusal.size();
+  return root_cause.substr(begin, end - begin);
+}
+
 bool LogsStart(const std::vector<std::string>& log) {
   return std::ranges::any_of(ParseLog(log), IsStartedLine);
 }

@@ -19,6 +19,8 @@ std::vector<std::string> ErrorLines(const std::vector<std::string>& log);
 // The lines that say why a node has failed, in one line; empty if there is none. `log` may have
 // stack frames.
 std::string RootCause(const std::vector<std::string>& log);
+// The version that wrote the data, if that cause is the refusal of a downgrade; otherwise empty.
+std::string VersionOfNewerData(const std::string& root_cause);
 // Whether the main thread has died, and the node has not started since. Before 3.9, the process
 // then keeps running if a plugin has a thread of its own.
 bool HasFatalError(const std::vector<std::string>& log);

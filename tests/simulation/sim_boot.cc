@@ -1,4 +1,5 @@
 // How a simulated node starts, or fails to.
+#include "controller/model/version.h"
 #include "tests/simulation/sim_host.h"
 
 namespace drover::simulation {
@@ -81,6 +82,10 @@ health::NodeRun SimHost::Run() const {
   run.last_oom_killed = oom_killed_;
   run.started_before = restart_count_ > 0 && booted_before_;
   run.root_cause = root_cause_;
+  if (exit_code_ == 1 && !damaged_ &&
+      rollout::ParseVersion(content_) < rollout::ParseVersion(opened_by_))
+    run.root_cause =
+        "cannot downgrade a node from version [" + opened_by_ + "] to version [" + content_ + "]";
   return run;
 }
 

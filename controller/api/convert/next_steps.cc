@@ -252,7 +252,9 @@ class Adviser {
       return tag && !tag->suffix.empty();
     });
     const auto target = rollout::ParseVersion(request.to_version);
-    const auto upgraded = std::ranges::find(now_.nodes, target, &NodeSituation::version);
+    const auto upgraded = std::ranges::find_if(now_.nodes, [&target](const NodeSituation& node) {
+      return node.version == target && rollout::VersionOfTag(node.image) == target;
+    });
     if (has_suffix && target && upgraded != now_.nodes.end() && request.image.empty() &&
         !request.from_files)
       request.image = upgraded->image;

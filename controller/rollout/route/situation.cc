@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/health/node_log.h"
 #include "controller/model/display_name.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
@@ -155,7 +156,8 @@ std::optional<Version> ReportedVersion(const NodeSituation& node, const World& w
   if (service == nullptr || !service->container) return std::nullopt;
   const health::NodeRun run = service->container->run.value_or(health::NodeRun());
   // A node that has failed may not have opened its data.
-  return !node.has_failed || run.started ? VersionOfTag(node.image) : std::nullopt;
+  return !node.has_failed || run.started ? VersionOfTag(node.image)
+                                         : ParseVersion(health::VersionOfNewerData(run.root_cause));
 }
 
 }  // namespace
