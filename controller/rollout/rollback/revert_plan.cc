@@ -8,6 +8,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
 #include "controller/rollout/rollback/undo_files.h"
@@ -24,6 +25,31 @@ std::set<std::string> NodesWithReplacedData(const Rollout& rollback) {
   return names;
 }
 
+// A repair, a restart or the owner may have changed the node since the upgrade. `member` has what
+// the rollback has found: the image in its file as `to_image`, and that of its container.
+void ChooseImage(const Rollout& upgrade, size_t i, const std::string& version,
+                 PlannedMember* member) {
+  const PlannedMember& was = upgrade.plan->members[i];
+  const std::string& target = upgrade.plan->Target();
+  const bool are_tags_versions = VersionOfTag(was.to_image) == ParseVersion(target);
+  const std::optional<Version> in_file =
+      are_tags_versions ? VersionOfTag(member->to_image) : std::nullopt;
+  const bool was_replaced =
+      member->image_id.empty() || was.image_id.empty()
+          ? member->to_image == was.to_image || in_file > ParseVersion(upgrade.plan->from_version)
+          : member->image_id != was.image_id;
+  // Nodes that share an image line are all recreated from it, and only the newer version reads all
+  // data.
+  if (!upgrade.members[i].NewImageRan() && !was_replaced && was.along.empty()) {
+    member->to_image = member->from_image;
+    member->to_version = upgrade.plan->from_version;
+  } else if (!in_file || in_file < ParseVersion(version)) {
+    member->to_image = version == target ? was.to_image : WithTag(was.to_image, version);
+  } else if (in_file > ParseVersion(version)) {
+    member->to_version = in_file->ToString();
+  }
+}
+
 // The member of a rollback, on its way to the image and the data that it had before. `version` ran
 // on that data last.
 PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& upgrade,
@@ -33,15 +59,7 @@ PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& 
     member.to_version = upgrade.plan->from_version;
   }
   for (size_t i = 0; i < upgrade.members.size(); ++i) {
-    const PlannedMember& was = upgrade.plan->members[i];
-    if (was.name != member.name) continue;
-    // Nodes that share an image line are all recreated from it, and only the newer version reads
-    // all data.
-    const bool upgraded = upgrade.members[i].NewImageRan() || !was.along.empty();
-    const std::string image =
-        version == upgrade.plan->Target() ? was.to_image : WithTag(was.to_image, version);
-    member.to_image = upgraded ? image : member.from_image;
-    if (!upgraded) member.to_version = upgrade.plan->from_version;
+    if (upgrade.plan->members[i].name == member.name) ChooseImage(upgrade, i, version, &member);
   }
   member.volume = data_replaced ? VolumeChange::kRestore : VolumeChange::kNone;
   member.note = data_replaced ? "gets its data from before the rollback" : "keeps its data";
