@@ -179,6 +179,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   }
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));
   options.backup = undone.backups.ForRollback(undone.members).name;
+  options.data_versions = seen.cluster.nodes.size() < spec.members.size();
   if (request.tier == 3) {
     options.count = true;
     options.way_back = {undone.plan->SnapshotRepository(), undone.SnapshotName(),

@@ -109,7 +109,7 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
           one.volume == rollout::VolumeChange::kRestore || (request.tier == 2 && !one.added);
       question->restores.push_back(
           {one.service, one.data_path, restores ? options.backup : "", ""});
-      if (service == nullptr || !service->container || service->container->state != "running")
+      if (!options.data_versions && (service == nullptr || !service->container))
         question->diagnosed_services.push_back(one.service);
       if (!one.home.empty()) home = one.home;
       if (one.added && request.tier == 2) question->verbs.emplace_back("SetAsideVolume");

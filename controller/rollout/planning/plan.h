@@ -120,7 +120,9 @@ struct PlannedMember {
   std::string container = {};
   bool recreates = false;          // a repair replaces its container, even if Compose would keep it
   bool data_was_replaced = false;  // its container has other data mounted than a repair has tried
-  bool had_no_data = false;        // a rollback has found its volume empty
+  // What a rollback has found: an empty volume, or the version that wrote its data, if known.
+  bool had_no_data = false;
+  std::string data_version = {};
   bool operator==(const PlannedMember&) const = default;
 };
 

@@ -73,8 +73,10 @@ std::string NewestVersion(const Plan& upgrade, const World& world) {
     // A tag is a version only if the upgrade's own was.
     const bool tag_tells = has_run && ParseImage(member.to_image).tag == upgrade.Target();
     const std::string version = node != nullptr ? node->version
-                                : tag_tells     ? ParseImage(service->container->image).tag
-                                                : "";
+                                : service != nullptr && service->node != nullptr
+                                    ? service->node->version
+                                : tag_tells ? ParseImage(service->container->image).tag
+                                            : "";
     if (ParseVersion(version) > ParseVersion(newest)) newest = version;
   }
   return newest;

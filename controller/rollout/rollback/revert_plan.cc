@@ -25,28 +25,30 @@ std::set<std::string> NodesWithReplacedData(const Rollout& rollback) {
   return names;
 }
 
-// A repair, a restart or the owner may have changed the node since the upgrade. `member` has what
-// the rollback has found: the image in its file as `to_image`, and that of its container.
-void ChooseImage(const Rollout& upgrade, size_t i, const std::string& version,
-                 PlannedMember* member) {
-  const PlannedMember& was = upgrade.plan->members[i];
-  const std::string& target = upgrade.plan->Target();
-  const bool are_tags_versions = VersionOfTag(was.to_image) == ParseVersion(target);
-  const std::optional<Version> in_file =
-      are_tags_versions ? VersionOfTag(member->to_image) : std::nullopt;
-  const bool was_replaced =
-      member->image_id.empty() || was.image_id.empty()
-          ? member->to_image == was.to_image || in_file > ParseVersion(upgrade.plan->from_version)
-          : member->image_id != was.image_id;
-  // Nodes that share an image line are all recreated from it, and only the newer version reads all
+// A repair or the owner may have upgraded the node since, so what the rollback has found counts.
+std::string VersionForRevert(const Rollout& upgrade, size_t i, const PlannedMember& member,
+                             const std::string& newest) {
+  const Plan& plan = *upgrade.plan;
+  const bool was_upgraded = upgrade.members[i].NewImageRan();
+  const std::optional<Version> found = ParseVersion(member.data_version);
+  // Nodes that share an image line are all recreated from it, and only the newest version reads all
   // data.
-  if (!upgrade.members[i].NewImageRan() && !was_replaced && was.along.empty()) {
+  if (!plan.members[i].along.empty() || member.had_no_data) return newest;
+  if (!found)
+    return was_upgraded || member.to_image == plan.members[i].to_image ? newest : plan.from_version;
+  return was_upgraded && found < ParseVersion(plan.Target()) ? plan.Target() : member.data_version;
+}
+
+// `member->to_image` is what its file named before the rollback, perhaps a fixed build.
+void ChooseImage(const Rollout& upgrade, size_t i, const std::string& newest,
+                 PlannedMember* member) {
+  const std::string version = VersionForRevert(upgrade, i, *member, newest);
+  const std::string& planned = upgrade.plan->members[i].to_image;
+  if (version != newest) member->to_version = version;
+  if (version == upgrade.plan->from_version) {
     member->to_image = member->from_image;
-    member->to_version = upgrade.plan->from_version;
-  } else if (!in_file || in_file < ParseVersion(version)) {
-    member->to_image = version == target ? was.to_image : WithTag(was.to_image, version);
-  } else if (in_file > ParseVersion(version)) {
-    member->to_version = in_file->ToString();
+  } else if (VersionOfTag(member->to_image) != ParseVersion(version)) {
+    member->to_image = version == upgrade.plan->Target() ? planned : WithTag(planned, version);
   }
 }
 

@@ -109,6 +109,18 @@ std::string RetainedBy(const Plan& undone, const PlannedMember& was) {
   return was.retains_image ? RetainedName(RolloutId(undone.id.str())) : "";
 }
 
+// For a revert, which cannot look into the retained data.
+void NoteData(const ServiceView* service, const NodeView* node, PlannedMember* member) {
+  if (node != nullptr) {
+    member->data_version = node->version;
+  } else if (service != nullptr && service->node != nullptr &&
+             service->node->mounted_directory.empty()) {
+    const NodeFacts& facts = *service->node;
+    member->data_version = facts.version;
+    member->had_no_data = !facts.has_data && !facts.directory.empty() && facts.unreadable.empty();
+  }
+}
+
 // The member as it is now, on its way back to the image from before.
 StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change, const Plan& undone,
                                   const World& world) {
@@ -129,9 +141,7 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   const bool has_container = service != nullptr && service->container;
   member.image_id = has_container ? service->container->image_id : "";
   member.data_path = DataPathOf(was, world);
-  member.had_no_data = service != nullptr && service->node != nullptr && !service->node->has_data &&
-                       !service->node->directory.empty() && service->node->unreadable.empty() &&
-                       service->node->mounted_directory.empty();
+  NoteData(service, NodeOf(was, world.cluster.nodes), &member);
   // An earlier rollback may have given it another one, and a revert returns to the present one.
   const NodeView* node = NodeOf(was, world.cluster.nodes);
   if (node != nullptr && was.node_id.empty()) member.roles = node->roles;

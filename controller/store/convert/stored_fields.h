@@ -85,7 +85,7 @@ DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, rol
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
               restores_image, added, checks_start, home, baseline, no_return, needed_plugins,
-              tracked_file, container, recreates, data_was_replaced, had_no_data)
+              tracked_file, container, recreates, data_was_replaced, had_no_data, data_version)
 DROVER_STORED(rollout::NodeAccess, security, tls)
 DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins,
               access)
