@@ -117,16 +117,27 @@ bool HasReplacedData(const Rollout& rollout) {
 }
 
 bool IsRevertible(const Rollout& rollout) {
+  if (!HasReplacedData(rollout)) return false;
   const Plan& plan = *rollout.plan;
-  return HasReplacedData(rollout) &&
-         (!plan.StopsAll() || !plan.undo->first_attempt.empty() ||
-          !std::ranges::all_of(plan.members, &PlannedMember::had_no_data));
+  const auto is_empty_manager = [](const PlannedMember& node) {
+    return IsManager(node) && node.had_no_data;
+  };
+  // Those would form a new cluster, or none.
+  const bool lacks_quorum = 2 * std::ranges::count_if(plan.members, is_empty_manager) >
+                                std::ranges::count_if(plan.members, IsManager) ||
+                            std::ranges::all_of(plan.members, &PlannedMember::had_no_data);
+  return !lacks_quorum || !plan.StopsAll() || !plan.undo->first_attempt.empty();
 }
 
 StatusOr<const Rollout*> FindRollbackToRevert(const RolloutId& named,
                                               const std::vector<Rollout>& newest) {
   const auto found = std::find_if(newest.begin(), newest.end(),
                                   [&named](const Rollout& one) { return one.id == named; });
+  if (found != newest.end() && HasReplacedData(*found) && !IsRevertible(*found)) {
+    return FailedPrecondition(
+        "there is nothing to revert to: the cluster had lost its data before rollback " +
+        named.str() + ", because too many volumes were empty");
+  }
   if (found == newest.end() || !IsRevertible(*found)) {
     return FailedPrecondition("rollout " + named.str() +
                               " is not a recent rollback that has replaced data, so there is "

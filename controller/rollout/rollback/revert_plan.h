@@ -17,7 +17,7 @@ std::string RetainedName(const RolloutId& rollback);
 // Whether it is a rollback that has begun to replace data.
 bool HasReplacedData(const Rollout& rollout);
 
-// The same, unless it has retained only empty volumes.
+// The same, unless most cluster managers had an empty volume.
 bool IsRevertible(const Rollout& rollout);
 
 // The rollback whose retained data is that of the upgraded cluster: `named`, or the first of
