@@ -157,8 +157,10 @@ std::optional<Version> CurrentVersion(const StopGate& gate, int i) {
 // Somebody else may have started a newer version, whose data the planned one cannot open.
 RuleVerdict NoNodeIsDowngraded(const StopGate& gate) {
   const Engine& e = gate.e;
-  if (e.plan().undo || e.plan().spec.service || !e.plan().ChangesImages()) return verdict::Pass{};
+  const bool is_rollback = e.plan().undo && !e.plan().Reverts();
+  if (is_rollback || e.plan().spec.service || !e.plan().ChangesImages()) return verdict::Pass{};
   for (const int i : gate.batch) {
+    if (e.plan().Reverts() && AwaitsReplacement(e.planned(i), e.member(i))) continue;
     const std::optional<Version> target = ParseVersion(e.plan().TargetOf(e.planned(i)));
     const std::optional<Version> current = CurrentVersion(gate, i);
     if (!target || !current || *current <= *target) continue;
@@ -185,7 +187,8 @@ RuleVerdict FilesCanBeEdited(const StopGate& gate) {
     return verdict::Pause{"the Compose file of " + planned.name + " now names " + image +
                           ", which is not in the plan, so the node was not stopped. To continue, "
                           "set it to " +
-                          planned.to_image + " again, or give the new image with --image"};
+                          planned.to_image + " again" +
+                          (e.plan().undo ? "" : ", or give the new image with --image")};
   }
   return verdict::Pass{};
 }
