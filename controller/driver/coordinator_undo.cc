@@ -124,9 +124,11 @@ StatusOr<std::optional<rollout::UnfinishedRestore>> LiveCoordinator::UnfinishedR
 StatusOr<rollout::Rollout> LiveCoordinator::GetInspected(const std::string& rollout_id) {
   DROVER_ASSIGN_OR_RETURN(rollout::Rollout paused, Get(rollout_id));
   if (paused.phase != rollout::Phase::kPaused || !paused.plan->ChangesVersion()) return paused;
-  const rollout::World world = observer_.Observe(
-      paused.plan->spec,
-      {.repository = false, .reconnected = true, .identity = rollout::IdentityOf(paused)});
+  const rollout::World world =
+      observer_.Observe(paused.plan->spec, {.repository = false,
+                                            .reconnected = true,
+                                            .identity = rollout::IdentityOf(paused),
+                                            .data_versions = true});
   const auto apply = [&] {
     // It may have been resumed, and paused again, during the observation.
     const rollout::Rollout* now = driver_->Find(paused.id);
@@ -152,8 +154,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
                           LoadHistory(store_, cluster, id, kEarlierRollouts));
   const std::vector<rollout::Rollout>& newest = upgrades.rollouts();
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
-  const rollout::World seen =
-      observer_.Observe(spec, {.repository = false, .reconnected = true, .operations = true});
+  const rollout::World seen = observer_.Observe(
+      spec, {.repository = false, .reconnected = true, .operations = true, .data_versions = true});
   DROVER_ASSIGN_OR_RETURN(
       rollout::RollbackChoice choice,
       id.empty() ? ChooseWithoutUpgrade(upgrades, spec, seen)

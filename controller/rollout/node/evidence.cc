@@ -82,6 +82,17 @@ bool HasUnplannedImage(const Plan& plan, const PlannedMember& planned,
   return node == nullptr || node->version != plan.from_version;
 }
 
+// The owner may have removed or replaced the container that has written it.
+void NoteNewerData(Engine& e, int i, const std::string& version) {
+  const Plan& plan = e.plan();
+  const bool rests = e.r().phase == Phase::kPaused || HasEnded(e.r().phase);
+  if (!rests || !plan.ChangesVersion() || plan.request.repair || plan.mixed_versions ||
+      e.member(i).NewImageRan() || ParseVersion(version) <= ParseVersion(plan.from_version))
+    return;
+  e.member(i).node.NewImageSeen();
+  e.Say("member.new_volume", e.planned(i).name + ": " + version + " has written its data", i);
+}
+
 void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const World& world) {
   MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
@@ -91,6 +102,7 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
     e.r().backups.NodeMayHaveRun();
   }
   NoteNewImage(e, i, container, &world.cluster);
+  if (service.node) NoteNewerData(e, i, service.node->version);
 
   const NodeView* node = world.cluster.NodeWithId(planned.node_id);
   const bool runs = container && container->state == "running";
