@@ -258,6 +258,10 @@ class Adviser {
     if (has_suffix && target && upgraded != now_.nodes.end() && request.image.empty() &&
         !request.from_files)
       request.image = upgraded->image;
+    if (request.kind == rollout::Kind::kRollback &&
+        step.purpose() == pb::ACTION_PURPOSE_ROLL_BACK && now_.upgrade != nullptr &&
+        now_.rollback == rollout::RollbackMethod::kUnknown)
+      step.set_cost(CostOfRollback(*now_.upgrade, rollout::RollbackMethod::kUnknown));
     if (const std::string task = OwnersTaskBefore(request); !task.empty())
       Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, task, CommandFor(request) + " --dry-run"));
     step.set_command(CommandFor(request));

@@ -137,6 +137,26 @@ Situation DescribeCluster(const UpgradeHistory& history, const ClusterSpec& spec
   return situation;
 }
 
+// The record of the upgrade lacks what the owner has done since.
+std::optional<RollbackMethod> ReportedMethodOfRollback(const Situation& situation) {
+  const std::optional<RollbackMethod> recorded = MethodOfRollback(situation, nullptr);
+  if (situation.upgrade == nullptr) return recorded;
+  const auto is_old =
+      [from = ParseVersion(situation.upgrade->plan->from_version)](const NodeSituation& node) {
+        return !node.has_agent || (!node.image.empty() && node.version <= from);
+      };
+  const auto has_replicas = [&is_old](const NodeSituation& node) {
+    return node.has_agent && !node.is_down && is_old(node);
+  };
+  const bool is_outdated =
+      recorded == RollbackMethod::kReplicas
+          ? 2 * std::ranges::count_if(situation.nodes, has_replicas) <= std::ssize(situation.nodes)
+          : recorded == RollbackMethod::kNothingToReplace &&
+                !situation.upgrade->plan->mixed_versions &&
+                !std::ranges::all_of(situation.nodes, is_old);
+  return is_outdated ? RollbackMethod::kUnknown : recorded;
+}
+
 // A vendor's are not.
 bool AreTagsVersions(const Situation& situation, const std::optional<Version>& seen) {
   const auto was_so = [](const Rollout& one) {
@@ -237,19 +257,16 @@ Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& sp
   Situation situation = DescribeCluster(history, spec, world);
   situation.answers = 2 * std::ranges::count(situation.nodes, true, &NodeSituation::is_down) <
                       std::ssize(situation.nodes);
-  situation.rollback = MethodOfRollback(situation, nullptr);
-  const auto is_up = [](const NodeSituation& node) { return node.has_agent && !node.is_down; };
-  // Replicas are of use only in a cluster with a quorum.
-  if (situation.rollback == RollbackMethod::kReplicas &&
-      2 * std::ranges::count_if(situation.nodes, is_up) <= std::ssize(situation.nodes))
-    situation.rollback = RollbackMethod::kUnknown;
+
   // Before a later rollout, the owner may have accepted the loss.
   if (!history.rollouts().empty() && history.rollouts().front().plan->undo)
     situation.emptied = history.FindUnfinishedRestore();
-  if (!AreTagsVersions(situation, seen)) return situation;
-  for (NodeSituation& node : situation.nodes) {
-    if (!node.version) node.version = ReportedVersion(node, world);
+  if (AreTagsVersions(situation, seen)) {
+    for (NodeSituation& node : situation.nodes) {
+      if (!node.version) node.version = ReportedVersion(node, world);
+    }
   }
+  situation.rollback = ReportedMethodOfRollback(situation);
   return situation;
 }
 
