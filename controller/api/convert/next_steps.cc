@@ -258,6 +258,18 @@ class Adviser {
     if (has_suffix && target && upgraded != now_.nodes.end() && request.image.empty() &&
         !request.from_files)
       request.image = upgraded->image;
+    const auto has_owners_build = [&target](const NodeSituation& node) {
+      return target && node.version == target && !node.is_down && !node.has_crashed &&
+             node.planned != nullptr && node.image != node.planned->to_image &&
+             node.image != node.planned->from_image && node.image == node.file_image;
+    };
+    // It works, so the one that has failed must not replace it.
+    if (const auto fixed = std::ranges::find_if(now_.nodes, has_owners_build);
+        fixed != now_.nodes.end() && step.purpose() == pb::ACTION_PURPOSE_RETRY &&
+        !request.from_files) {
+      request.image = fixed->image;
+      step = MakeAction(pb::ACTION_PURPOSE_CONTINUE, "Goes on with the image that runs.", "");
+    }
     if (request.kind == rollout::Kind::kRollback &&
         step.purpose() == pb::ACTION_PURPOSE_ROLL_BACK && now_.upgrade != nullptr &&
         now_.rollback == rollout::RollbackMethod::kUnknown)
