@@ -283,7 +283,13 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     DROVER_RETURN_IF_ERROR(store_.SavePlan(*report.plan));
   } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable) ||
              std::ranges::any_of(report.nodes, HasLostData)) {
-    AddKnownBackups(leftovers_, history, &report);
+    if (rollout::ServesEveryShard(world)) {
+      report.Advise(
+          {"The other nodes serve every shard, so no backup is needed: a node that joins with an "
+           "empty volume recovers from them."});
+    } else {
+      AddKnownBackups(leftovers_, history, &report);
+    }
   } else if (report.advice.empty() && !draft.last_upgrade.empty()) {
     report.Advise(
         {"Drover knows no fix. To roll back the last upgrade, after seeing what that loses:",

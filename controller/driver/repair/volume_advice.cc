@@ -7,6 +7,7 @@
 #include "common/base/words.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/repair/repair_plan.h"
 
 namespace drover::driver {
 namespace {
@@ -116,7 +117,8 @@ void AdviseOnVolumes(const std::string& cluster, const rollout::World& world, bo
       const rollout::Advice note{"Drover could not look for data in all unused volumes of " +
                                  node.member.host + ": " + why + "."};
       report->Advise(note, is_missing ? When::kNow : When::kAfterwards);
-    } else if (need.unused_volumes.empty() && (is_missing || is_new_cluster)) {
+    } else if (need.unused_volumes.empty() &&
+               ((is_missing && !rollout::ServesEveryShard(world)) || is_new_cluster)) {
       report->Advise({"No unused volume of " + node.member.host +
                       " holds an index. Restore a snapshot or a restic backup, if you have one."});
     }

@@ -44,8 +44,7 @@ bool CrossesApplicationLimit(const std::vector<DiagnosedNode>& nodes, const Clus
 
 // An empty node that lists only itself, or only other empty ones, would form a cluster of its own.
 bool MayRebuild(const std::vector<DiagnosedNode>& nodes, const World& world) {
-  if (!world.cluster_error.empty() || !ShardWithoutCopy(world.cluster).empty() ||
-      std::ranges::count_if(nodes, &DiagnosedNode::down) != 1) {
+  if (!ServesEveryShard(world) || std::ranges::count_if(nodes, &DiagnosedNode::down) != 1) {
     return false;
   }
   const DiagnosedNode& node = *std::ranges::find_if(nodes, &DiagnosedNode::down);
@@ -146,6 +145,10 @@ CheckResult CheckContainerFiles(const Plan& plan, const World& world) {
 }
 
 }  // namespace
+
+bool ServesEveryShard(const World& world) {
+  return world.cluster_error.empty() && ShardWithoutCopy(world.cluster).empty();
+}
 
 std::vector<PlannedMember> SelectForRepair(const std::vector<std::string>& places,
                                            std::vector<DiagnosedNode>* nodes) {

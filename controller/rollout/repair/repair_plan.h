@@ -18,6 +18,8 @@ struct RepairTarget {
   bool operator==(const RepairTarget&) const = default;
 };
 
+bool ServesEveryShard(const World& world);
+
 // Whether the nodes that are down are to start on the version of their data, although others are
 // newer. A rollback asks for that, because it rebuilds the newer nodes from their replicas.
 bool KeepsOwnVersion(const std::vector<DiagnosedNode>& nodes, const std::optional<Version>& named,
