@@ -19,6 +19,7 @@
 #include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/repair/serving_advice.h"
+#include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/route/situation.h"
 
 namespace drover::driver {
@@ -58,6 +59,11 @@ void AddKnownBackups(fleet::Leftovers& leftovers, const rollout::UpgradeHistory&
   if (report->advice.size() == before)
     return report->Advise({"Drover knows no backup and no snapshot of this cluster."});
   const rollout::Rollout* last = history.LastRestorable(/*only_upgrades=*/false);
+  if (!history.rollouts().empty() && !all_run &&
+      rollout::IsRevertible(history.rollouts().front())) {
+    report->Advise({"To get the data from before the last rollback:",
+                    printed::Revert(history.rollouts().front().id.str())});
+  }
   if (last == nullptr) return;
   report->Advise({all_run ? "To restore the newest one, stop the nodes with Compose, and then run:"
                           : "To restore the newest one, after seeing what that loses:",
