@@ -36,19 +36,6 @@ bool HasRunningRollout(const attention::Cluster& cluster) {
   });
 }
 
-// A campaign retries busy and unreachable clusters. The problem lasts until a retry succeeds.
-void ContinueWait(const pb::CampaignCluster& before, pb::CampaignCluster* row) {
-  const bool busy = before.standing() == pb::CLUSTER_STANDING_BUSY;
-  const bool unreachable = before.standing() == pb::CLUSTER_STANDING_UNREACHABLE;
-  if (before.name() != row->name() || !(busy || unreachable)) return;
-  if (row->standing() == pb::CLUSTER_STANDING_PLANNING ||
-      (unreachable && row->standing() == pb::CLUSTER_STANDING_WAITING)) {
-    *row = before;
-  } else if (busy && row->standing() == pb::CLUSTER_STANDING_BUSY) {
-    *row->mutable_since() = before.since();
-  }
-}
-
 void DropServicesThatRun(fleet::FleetAdmin& fleet, pb::Rollout* rollout) {
   const auto runs = [&fleet](const pb::StackProblem& problem) {
     if (!problem.has_service()) return false;
@@ -214,7 +201,8 @@ void AttentionMonitor::KeepCampaign(const campaign::Campaign& campaign) {
   for (const campaign::ClusterState& cluster : campaign.clusters)
     ToProto(parts_, cluster, view.add_clusters());
   for (int i = 0; i < std::min(view.clusters_size(), kept.view.clusters_size()); ++i) {
-    if (!view.has_ended_at()) ContinueWait(kept.view.clusters(i), view.mutable_clusters(i));
+    if (!view.has_ended_at())
+      attention::ContinueWait(kept.view.clusters(i), view.mutable_clusters(i));
   }
   const bool still_stopped = view.state() == pb::CAMPAIGN_STATE_STOPPED &&
                              kept.view.state() == view.state() &&

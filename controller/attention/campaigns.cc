@@ -229,4 +229,16 @@ void AddCampaignItems(const State& state, Result* result) {
   }
 }
 
+void ContinueWait(const pb::CampaignCluster& before, pb::CampaignCluster* row) {
+  const bool busy = before.standing() == pb::CLUSTER_STANDING_BUSY;
+  const bool unreachable = before.standing() == pb::CLUSTER_STANDING_UNREACHABLE;
+  if (before.name() != row->name() || !(busy || unreachable)) return;
+  if (row->standing() == pb::CLUSTER_STANDING_PLANNING ||
+      (unreachable && row->standing() == pb::CLUSTER_STANDING_WAITING)) {
+    *row = before;
+  } else if (busy && row->standing() == pb::CLUSTER_STANDING_BUSY) {
+    *row->mutable_since() = before.since();
+  }
+}
+
 }  // namespace drover::attention

@@ -32,6 +32,9 @@ bool HealthCheckIsDue(const Cluster& cluster, Millis interval, Time now);
 // fleet must not do at each health check.
 bool NeedsOwnSteps(const Cluster& cluster);
 
+// A campaign retries busy and unreachable clusters. The problem lasts until a retry succeeds.
+void ContinueWait(const pb::CampaignCluster& before, pb::CampaignCluster* row);
+
 // The list and the open campaigns in the Prometheus text format.
 std::string MetricsText(const State& state, const pb::GetAttentionResponse& list);
 
