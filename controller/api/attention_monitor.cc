@@ -156,6 +156,10 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
     const rollout::Plan& plan = *rollouts.front().plan;
     cluster->is_request_refused =
         WaitsFor(rollouts.front().wait, rollout::WaitKind::kRefusedRequest);
+    cluster->documents =
+        HasEnded(rollouts.front().phase) ? rollouts.front().summary.documents.value_or(0) : 0;
+    if (cluster->rollouts.empty() || cluster->rollouts.front().id() != rollouts.front().id.str())
+      cluster->is_empty = false;
     cluster->downtime_planned = PlansDowntime(plan);
     cluster->expected_downtime =
         plan.downtime_of.empty() ? plan.expected - plan.preparation : plan.downtime;
@@ -363,7 +367,7 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   rollout::World world = driver::ReportedWorld(*parts_.agents, cluster.spec, seen.version());
   world.at = parts_.clock->Now();
   const std::string downgrade = jobs::ReadFileDowngrade(*parts_.agents, cluster.spec, world);
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (!Load().ok()) return;
   const auto is_current = [&] {
     const auto known = state_.clusters.find(cluster.spec.name);
@@ -384,6 +388,12 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   known.dashboards_faults = rollout::FindDashboardsFaults(cluster.spec, world);
   if (!seen.version().empty())
     known.dashboards = rollout::FindDashboardsMismatches(cluster.spec, world);
+  if (known.documents == 0 || seen.health().empty()) return;
+  lock.unlock();
+  const auto api = parts_.cluster_api(cluster.spec);
+  const bool is_empty = api.ok() && (*api)->IsEmpty();
+  lock.lock();
+  if (is_current()) state_.clusters.at(cluster.spec.name).is_empty = is_empty;
 }
 
 void AttentionMonitor::StartHealthChecks(jobs::ClusterLooks& looks, Millis interval) {

@@ -177,6 +177,22 @@ void AddWriteBlocks(const Cluster& cluster, const Sample& sample, Result* result
       .add_clusters(name);
 }
 
+void AddEmptied(const State& state, const Cluster& cluster, Result* result) {
+  if (!cluster.is_empty || cluster.documents == 0 || cluster.rollouts.empty()) return;
+  const std::string& name = cluster.spec.name;
+  const std::string& id = cluster.rollouts.front().id();
+  const ItemText text{
+      "rollout " + id + " indexes", name + " has none of your indexes",
+      "it had documents at the end of rollout " + id +
+          ". Clients have deleted every index, or the nodes have started on empty volumes",
+      printed::Diagnose(name)};
+  if (state.closed.contains(text.subject)) return;
+  auto& item =
+      AddItem(pb::ATTENTION_KIND_ROLLOUT_PROBLEM, pb::SEVERITY_WARNING, text, Time(), result);
+  item.add_clusters(name);
+  AllowDismissal(text.subject, &item, result);
+}
+
 // A rollback edits a shared file before it has reached every node.
 void AddFileDowngrade(const Cluster& cluster, const Sample& sample, Result* result) {
   if (cluster.file_downgrade.empty() || sample.during_rollout) return;
@@ -236,6 +252,7 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
   }
   AddUnhealthyNodes(state, cluster, sample, result);
   AddFileDowngrade(cluster, sample, result);
+  AddEmptied(state, cluster, result);
   if (!sample.unlisted.empty()) AddUnlisted(cluster, sample, result);
   if (!sample.write_blocks.empty()) AddWriteBlocks(cluster, sample, result);
 }

@@ -62,7 +62,9 @@ struct Cluster {
   google::protobuf::RepeatedPtrField<pb::Action> next_steps;
   bool has_changing_steps = false;  // so each health check reads its rollouts again
   std::map<std::string, std::string>
-      lost_hosts;  // → what its running rollout advises; may be empty
+      lost_hosts;          // → what its running rollout advises; may be empty
+  uint64_t documents = 0;  // at the end of the newest rollout, if it has counted them
+  bool is_empty = false;   // at a later health check
   // Not while a rollback or a revert runs.
   std::optional<rollout::UnfinishedRestore> unfinished_restore;
   bool is_request_refused = false;          // the newest rollout waits to send it again

@@ -86,6 +86,9 @@ class ClusterApi {
     return ObserveForGate();
   }
 
+  // Whether it is known to have no index of its users. Cheap in a large cluster too.
+  virtual bool IsEmpty() { return false; }
+
   // The blocks that a full disk causes, in words; empty if there is none.
   virtual StatusOr<std::string> WriteBlocks() { return std::string(); }
   // For ClusterObservation::rejections. OpenSearch answers this even while it rejects other

@@ -14,6 +14,7 @@
 #include "controller/opensearch/parse/parse_indices.h"
 #include "controller/opensearch/parse/parse_nodes.h"
 #include "controller/opensearch/parse/parse_tasks.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::opensearch {
 namespace {
@@ -97,16 +98,21 @@ std::string StatePath() {
   return path;
 }
 
+// Null if the request fails.
+nlohmann::json HealthOfIndexes(RestClient& client) {
+  return AskJson(
+             client,
+             {.path =
+                  "/_cluster/health?level=indices&local=true&filter_path=status,indices.*.status"})
+      .value_or(nlohmann::json());
+}
+
 // In a large cluster, one node has copies of only some indexes. If they are many or unknown, one
 // request reads the whole routing table.
 std::vector<std::string> RoutingPathsOfUnhealthyIndexes(RestClient& client) {
   // OpenSearch accepts a request line of 4 KB, and an escaped name has up to 765 bytes.
   constexpr size_t kFullList = 2'800, kMostRequests = 8;
-  const nlohmann::json health =
-      AskJson(
-          client,
-          {.path = "/_cluster/health?level=indices&local=true&filter_path=status,indices.*.status"})
-          .value_or(nlohmann::json());
+  const nlohmann::json health = HealthOfIndexes(client);
   std::vector<std::string> lists;
   for (const auto& index : At(health, {"indices"}).items()) {
     if (Text(At(index.value(), {"status"})) == "green") continue;
@@ -373,6 +379,19 @@ StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bo
 }
 
 // The IDs are those of OpenSearch's Metadata and IndexMetadata classes.
+bool ObserveWhetherEmpty(RestClient& client) {
+  constexpr int kMostShardsOfPlugins = 100;
+  const StatusOr<rollout::HealthView> health = ObserveHealth(client);
+  if (!health.ok() || health->active_primary_shards > kMostShardsOfPlugins) return false;
+  const nlohmann::json answer = HealthOfIndexes(client);
+  for (const auto& index : At(answer, {"indices"}).items()) {
+    if (rollout::IsUserIndex(index.key())) return false;
+  }
+  // It is red, and lists nothing, until it has recovered its state.
+  const std::string status = Text(At(answer, {"status"}));
+  return status == "green" || status == "yellow";
+}
+
 StatusOr<std::string> ObserveWriteBlocks(RestClient& client) {
   DROVER_ASSIGN_OR_RETURN(
       const nlohmann::json json,

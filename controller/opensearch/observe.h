@@ -26,7 +26,8 @@ StatusOr<std::vector<rollout::NodeView>> ObserveNodesWithPlugins(RestClient& cli
 StatusOr<rollout::HealthView> ObserveHealth(RestClient& client);
 StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bool shards);
 
-// See ClusterApi::WriteBlocks.
+// See ClusterApi::IsEmpty and WriteBlocks.
+bool ObserveWhetherEmpty(RestClient& client);
 StatusOr<std::string> ObserveWriteBlocks(RestClient& client);
 
 // The JSON of an answer that is a success (below 400, or `also`); FailureStatus for others, and

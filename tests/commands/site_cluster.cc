@@ -114,6 +114,11 @@ class SiteCluster final : public opensearch::ClusterApi {
     return Call([&]() -> StatusOr<rollout::HealthView> { return *health; });
   }
 
+  bool IsEmpty() override {
+    const auto health = Health();
+    return health.ok() && health->status != "red" && health->active_primary_shards == 0;
+  }
+
   StatusOr<std::string> WriteBlocks() override {
     return Call([this]() -> StatusOr<std::string> {
       return site_.RefusesWrites() ? "the flood-stage block on all indexes" : "";

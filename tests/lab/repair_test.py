@@ -148,6 +148,7 @@ class LongVersionTest(RepairCase):
         self.shell(*self.compose, "down", "-v")
         self.shell(*self.compose, "up", "-d")
         self.await_cluster()
+        self.assertIn("has none of your indexes", self.drover("status", ".").stdout)
         output = self.diagnose("a new cluster", "A backup of", "stop the nodes")
         self.shell(*self.compose, "stop")
         self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes"), 0)
