@@ -9,6 +9,7 @@
 #include "common/health/node_verdict.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
+#include "controller/rollout/node/evidence.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/route/descriptions.h"
 #include "controller/rollout/route/next_request.h"
@@ -119,8 +120,11 @@ class Router {
   // returned to its previous container was left running.
   [[nodiscard]] bool AwaitsRollout(const NodeSituation& node) const {
     const MemberState* state = node.progress;
-    return state != nullptr && !state->skipped && state->step != MemberStep::kDone &&
-           (state->node.stopped() || (state->failure && !HasReturned(*open_)));
+    if (state == nullptr || state->skipped || state->step == MemberStep::kDone) return false;
+    // The inspection before a command records this, but none precedes advice.
+    const bool is_found_down = open_->phase == Phase::kPaused && open_->plan->ChangesVersion() &&
+                               IsUnfinished(*state) && node.is_down && !node.has_failed;
+    return state->node.stopped() || is_found_down || (state->failure && !HasReturned(*open_));
   }
 
   // A cleanup may wait without end for a node that is down, so a new plan can take it over.
