@@ -177,9 +177,9 @@ class Adviser {
     // Its ending has given the last advice.
     if (const Rollout* newest = all.empty() ? nullptr : &all.front();
         newest != nullptr &&
-        (HasStoppedShort(*newest)
-             ? needs_decision || is_mixed || IsAtFault(*newest) || NeedsRepairFirst(*newest)
-             : HasCrashedSince(*newest)))
+        (HasStoppedShort(*newest) ? needs_decision || is_mixed || IsAtFault(*newest) ||
+                                        std::ranges::any_of(now_.nodes, &NodeSituation::is_down)
+                                  : HasCrashedSince(*newest)))
       AddStepsOf(*newest, /*may_refer=*/true);
     if (!steps_.empty()) return;
     if (needs_decision) return AddChoices(route, repair, /*may_refer=*/true);
