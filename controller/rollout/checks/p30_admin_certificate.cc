@@ -13,7 +13,8 @@ namespace {
 
 std::string HowToStoreCertificate(const ClusterSpec& spec) {
   if (!IsOnLocalHost(spec)) return "to store it now: " + printed::UpdateCluster(spec.name);
-  return "set it in the cluster file: tls: {client_certificate, client_key}, with absolute paths";
+  return "set it in the cluster file: tls: {client_certificate, client_key}, with absolute paths; "
+         "then run drover cluster apply FILE";
 }
 
 // What only the way back from the snapshot needs it for is no reason to refuse an upgrade.
