@@ -289,7 +289,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     DROVER_RETURN_IF_ERROR(store_.SavePlan(*report.plan));
   } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable) ||
              std::ranges::any_of(report.nodes, HasLostData)) {
-    if (rollout::ServesEveryShard(world)) {
+    if (rollout::ServesEveryShard(world) && !AdviseIfNewCluster(history, world, &report)) {
       report.Advise(
           {"The other nodes serve every shard, so no backup is needed: a node that joins with an "
            "empty volume recovers from them."});
