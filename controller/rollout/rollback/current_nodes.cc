@@ -72,11 +72,10 @@ std::string NewestVersion(const Plan& upgrade, const World& world) {
         service != nullptr && service->container && service->container->started_at != Time{};
     // A tag is a version only if the upgrade's own was.
     const bool tag_tells = has_run && ParseImage(member.to_image).tag == upgrade.Target();
-    const std::string version = node != nullptr ? node->version
-                                : service != nullptr && service->node != nullptr
-                                    ? service->node->version
-                                : tag_tells ? ParseImage(service->container->image).tag
-                                            : "";
+    std::string version = node != nullptr ? node->version : "";
+    if (version.empty() && service != nullptr && service->node != nullptr)
+      version = service->node->version;
+    if (version.empty() && tag_tells) version = ParseImage(service->container->image).tag;
     if (ParseVersion(version) > ParseVersion(newest)) newest = version;
   }
   return newest;
