@@ -39,6 +39,16 @@ bool NeverStarted(const Engine& e, int i, const std::optional<ContainerView>& co
   return !former.empty() && container->id == former;
 }
 
+// If a node exits before Compose returns, the start itself fails, and no verdict has named a cause.
+void NoteEarlyExit(Engine& e, int i, const ContainerView& container) {
+  MemberState& m = e.member(i);
+  const health::Cause cause = HealthOf(container, e.now()).cause;
+  const bool is_of_this_start = container.state == "restarting" || container.id != m.node.former();
+  if (m.failure->cause == health::Cause::kNone && m.failure->step == MemberStep::kUp &&
+      !e.IsCompanion(i) && is_of_this_start && health::IsFaultOfContainer(cause))
+    m.failure->cause = cause;
+}
+
 // A node that was stopped or killed, or that still runs, may have logged errors that explain
 // nothing.
 bool LogExplains(const MemberFailure& failure, const std::vector<std::string>& log) {
@@ -132,6 +142,7 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!m.NewImageRan() && !restarted && !e.IsCompanion(i)) return Settle(e, i, "");
   if (seen.container && seen.container->state != "created" &&
       HealthOf(seen.container, e.now()).needs_start) {
+    NoteEarlyExit(e, i, *seen.container);
     m.failure->aftermath = Aftermath::kStop;
     m.attempts = 0;
     return;
