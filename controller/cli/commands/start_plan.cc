@@ -4,6 +4,7 @@
 #include "common/base/version_range.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/cluster_now.h"
+#include "controller/cli/commands/follow_route.h"
 #include "controller/cli/commands/plan.h"
 #include "controller/cli/commands/rehearse.h"
 #include "controller/cli/local/planning.h"
@@ -97,7 +98,10 @@ Exit StartPlan(Session& session, const PlanArgs& args, const v1::Plan& plan, boo
       options.with_login = [&] { return PlanAndStartAgain(session, args); };
     const Exit exit = Watch(session, options);
     // That is what was asked for; to `rollout watch` it is 6.
-    return exit == Exit::kRolledBack ? Exit::kOk : exit;
+    if (exit != Exit::kOk && exit != Exit::kRolledBack) return exit;
+    if (args.plan.empty() || !response.rollout().has_ended_at()) return Exit::kOk;
+    session.Say("That was an earlier run of this plan; a plan runs only once.", Tone::kWarn);
+    return ExitByNodes(session, plan.cluster());
   }
   const Exit exit = session.Fail(status);
   if (status.error_code() == grpc::StatusCode::UNAVAILABLE ||
