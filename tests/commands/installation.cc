@@ -5,7 +5,7 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <iterator>
+#include <iomanip>
 #include <sstream>
 #include <thread>
 #include <utility>
@@ -43,7 +43,8 @@ Result RunCli(const std::string& command, cli::Interrupts& interrupts, Screen& s
   env.clock = &VirtualTime::Get();
   env.interrupts = &interrupts;
   env.sleep = [](Millis time) { VirtualTime::Get().Sleep(time); };
-  const std::vector<std::string> arguments(std::istream_iterator<std::string>(words), {});
+  std::vector<std::string> arguments;
+  for (std::string word; words >> std::quoted(word, '\'');) arguments.push_back(word);
   const int exit = static_cast<int>(cli::Run(arguments, env));
   const std::string text = screen.Text();
   return {exit, text, text.substr(text.rfind('\n', text.size() - 2) + 1)};
