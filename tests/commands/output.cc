@@ -119,7 +119,7 @@ std::optional<Ending> ReadEnding(const std::string& output) {
       {"\nUpgraded to ", Rule::kUpgrade},
       {"\nRolled back to ", Rule::kRollback},
       {": rolled back\n", Rule::kAbort},
-      {"It has no node left to change, so Drover ends it.", Rule::kAbort},
+      {"No node needs another image, so Drover ends it.", Rule::kAbort},
       {"\nReverted the rollback", Rule::kRevert},
       {"\nRestarted", Rule::kRestart},
       {"\nBacked up", Rule::kBackup},

@@ -265,10 +265,9 @@ class Router {
   }
 
   [[nodiscard]] Route Abort() const {
-    return WithConsent(
-        {.step = RouteStep::kAbort,
-         .text = DescribeOpen() + " It has no node left to change, so Drover ends it.",
-         .is_preliminary = true});
+    return WithConsent({.step = RouteStep::kAbort,
+                        .text = DescribeOpen() + " No node needs another image, so Drover ends it.",
+                        .is_preliminary = true});
   }
 
   [[nodiscard]] Route EndingOpen(Route route) const {
