@@ -92,16 +92,22 @@ Exit StartPlan(Session& session, const PlanArgs& args, const v1::Plan& plan, boo
   if (status.ok()) {
     if (args.yes || session.options().verbose) session.Explain({Line()});
     if (args.detach) return Detach(session, response.rollout());
+    // A person would take the old ending for the present state. Scripts get its events again.
+    if (!args.plan.empty() && session.is_table() &&
+        response.rollout().state() == v1::ROLLOUT_STATE_SUCCEEDED) {
+      session.Say(
+          "This plan has already run, so nothing was changed. For its result: drover rollout "
+          "show " +
+          plan.id());
+      return ExitByNodes(session, plan.cluster());
+    }
     session.NameByCluster(response.rollout());
     WatchOptions options{.id = response.rollout().id()};
     if (args.plan.empty() && plan.kind() == v1::ROLLOUT_KIND_RESTART)
       options.with_login = [&] { return PlanAndStartAgain(session, args); };
     const Exit exit = Watch(session, options);
     // That is what was asked for; to `rollout watch` it is 6.
-    if (exit != Exit::kOk && exit != Exit::kRolledBack) return exit;
-    if (args.plan.empty() || !response.rollout().has_ended_at()) return Exit::kOk;
-    session.Say("That was an earlier run of this plan; a plan runs only once.", Tone::kWarn);
-    return ExitByNodes(session, plan.cluster());
+    return exit == Exit::kRolledBack ? Exit::kOk : exit;
   }
   const Exit exit = session.Fail(status);
   if (status.error_code() == grpc::StatusCode::UNAVAILABLE ||
