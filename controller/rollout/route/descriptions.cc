@@ -48,9 +48,17 @@ std::string DescribeNothingToRollBack(const Situation& now) {
                 ? ""
                 : " To undo the one before it: " + printed::RollbackOf(now.upgrade->id.str()));
   }
+  const Rollout* last = now.history->LastUpgrade();
+  // If its version never stayed on a node, the owner may mean the upgrade before it.
+  const Rollout* earlier = last != nullptr && now.upgrade == nullptr && !NewImageRan(*last)
+                               ? now.history->LastRestorable(/*only_upgrades=*/true)
+                               : nullptr;
+  const std::string offer =
+      earlier == nullptr ? ""
+                         : " To undo the one before it: " + printed::RollbackOf(earlier->id.str());
   return now.cluster + " runs " + now.Oldest().value_or(Version()).ToString() +
-         (now.history->LastUpgrade() != nullptr
-              ? "; its last upgrade is already undone."
+         (last != nullptr
+              ? "; its last upgrade is already undone." + offer
               : ". Drover has not upgraded it, so it has no backup from just before that version.");
 }
 
