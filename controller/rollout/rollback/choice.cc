@@ -27,6 +27,8 @@ StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string
   const std::string again = printed::Rollback(last->plan->spec.name);
   if (!LacksSnapshotData(*last)) {
     if (last->plan->undo->tier != 3 || last->phase != Phase::kPaused) return wanted;
+    // Only a new plan reaches a node that it has skipped.
+    if (wanted == 0 && std::ranges::any_of(last->members, &MemberState::skipped)) return 3;
     // Clients may have written to the restored indexes, so starting over is the owner's choice.
     return FailedPrecondition("rollback " + attempt +
                               " has restored the snapshot, and is paused. " +
