@@ -63,7 +63,7 @@ TEST_F(RepairTest, AFailedNodeGetsTheVersionOfItsOwnDataIfThatCanJoin) {
   const RepairTarget newer{{2, 19, 1}};
   facts_["h3"]->version = Node(world_, "os-3").version = kNew;
   Break({"h1"}, kNew);
-  EXPECT_THAT(Targets(), ElementsAre(newer)) << "it was only stopped";
+  EXPECT_THAT(Targets(), ElementsAre(newer, RepairTarget{kWritten})) << "it was only stopped";
   Service("h1").container->exit_code = 1;
   facts_["h1"]->exit_code = 1;
   EXPECT_THAT(Targets(), ElementsAre(RepairTarget{kWritten}, newer));
