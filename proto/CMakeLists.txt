@@ -53,6 +53,7 @@ drover_proto_library(drover_control_proto GRPC PROTOS
 # What the controller's database holds: messages alone, no gRPC.
 drover_proto_library(drover_store_proto PROTOS
   drover/store/v1/campaign.proto
+  drover/store/v1/cluster_file.proto
   drover/store/v1/plan.proto
   drover/store/v1/rollout.proto)
 
