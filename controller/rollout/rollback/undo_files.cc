@@ -5,6 +5,7 @@
 
 #include "common/base/printed_commands.h"
 #include "common/base/retained_image.h"
+#include "common/base/words.h"
 #include "controller/model/restart_command.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
