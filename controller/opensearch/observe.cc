@@ -387,6 +387,8 @@ bool ObserveWhetherEmpty(RestClient& client) {
   for (const auto& index : At(answer, {"indices"}).items()) {
     if (rollout::IsUserIndex(index.key())) return false;
   }
+  // Shards without a listed index are of unknown ones.
+  if (At(answer, {"indices"}).empty() && health->active_primary_shards > 0) return false;
   // It is red, and lists nothing, until it has recovered its state.
   const std::string status = Text(At(answer, {"status"}));
   return status == "green" || status == "yellow";
