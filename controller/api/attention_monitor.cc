@@ -391,9 +391,10 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   if (known.documents == 0 || seen.health().empty()) return;
   lock.unlock();
   const auto api = parts_.cluster_api(cluster.spec);
-  const bool is_empty = api.ok() && (*api)->IsEmpty();
+  const std::optional<bool> is_empty = api.ok() ? (*api)->IsEmpty() : std::nullopt;
   lock.lock();
-  if (is_current()) state_.clusters.at(cluster.spec.name).is_empty = is_empty;
+  if (is_empty.has_value() && is_current())
+    state_.clusters.at(cluster.spec.name).is_empty = *is_empty;
 }
 
 void AttentionMonitor::StartHealthChecks(jobs::ClusterLooks& looks, Millis interval) {

@@ -86,8 +86,8 @@ class ClusterApi {
     return ObserveForGate();
   }
 
-  // Whether it is known to have no index of its users. Cheap in a large cluster too.
-  virtual bool IsEmpty() { return false; }
+  // Whether it has no index of its users, if that can be seen. Cheap in a large cluster too.
+  virtual std::optional<bool> IsEmpty() { return std::nullopt; }
 
   // The blocks that a full disk causes, in words; empty if there is none.
   virtual StatusOr<std::string> WriteBlocks() { return std::string(); }

@@ -378,22 +378,24 @@ StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bo
   return cluster;
 }
 
-// The IDs are those of OpenSearch's Metadata and IndexMetadata classes.
-bool ObserveWhetherEmpty(RestClient& client) {
+std::optional<bool> ObserveWhetherEmpty(RestClient& client) {
   constexpr int kMostShardsOfPlugins = 100;
   const StatusOr<rollout::HealthView> health = ObserveHealth(client);
-  if (!health.ok() || health->active_primary_shards > kMostShardsOfPlugins) return false;
+  if (!health.ok()) return std::nullopt;
+  if (health->active_primary_shards > kMostShardsOfPlugins) return false;
   const nlohmann::json answer = HealthOfIndexes(client);
   for (const auto& index : At(answer, {"indices"}).items()) {
     if (rollout::IsUserIndex(index.key())) return false;
   }
   // Shards without a listed index are of unknown ones.
-  if (At(answer, {"indices"}).empty() && health->active_primary_shards > 0) return false;
+  if (At(answer, {"indices"}).empty() && health->active_primary_shards > 0) return std::nullopt;
   // It is red, and lists nothing, until it has recovered its state.
   const std::string status = Text(At(answer, {"status"}));
-  return status == "green" || status == "yellow";
+  if (status != "green" && status != "yellow") return std::nullopt;
+  return true;
 }
 
+// The IDs are those of OpenSearch's Metadata and IndexMetadata classes.
 StatusOr<std::string> ObserveWriteBlocks(RestClient& client) {
   DROVER_ASSIGN_OR_RETURN(
       const nlohmann::json json,

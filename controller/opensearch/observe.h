@@ -3,6 +3,7 @@
 #define DROVER_CONTROLLER_OPENSEARCH_OBSERVE_H_
 
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <vector>
 
 #include "common/base/status.h"
@@ -27,7 +28,7 @@ StatusOr<rollout::HealthView> ObserveHealth(RestClient& client);
 StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bool shards);
 
 // See ClusterApi::IsEmpty and WriteBlocks.
-bool ObserveWhetherEmpty(RestClient& client);
+std::optional<bool> ObserveWhetherEmpty(RestClient& client);
 StatusOr<std::string> ObserveWriteBlocks(RestClient& client);
 
 // The JSON of an answer that is a success (below 400, or `also`); FailureStatus for others, and

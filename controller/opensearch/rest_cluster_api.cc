@@ -93,7 +93,7 @@ class RestClusterApi final : public ClusterApi {
   StatusOr<rollout::ClusterObservation> ObserveState(bool shards) override {
     return ObserveClusterState(client_, shards);
   }
-  bool IsEmpty() override { return ObserveWhetherEmpty(client_); }
+  std::optional<bool> IsEmpty() override { return ObserveWhetherEmpty(client_); }
   StatusOr<std::string> WriteBlocks() override { return ObserveWriteBlocks(client_); }
   StatusOr<std::map<std::string, std::string>> Rejections() override {
     return ObserveRejections(client_);

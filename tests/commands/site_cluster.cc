@@ -114,9 +114,10 @@ class SiteCluster final : public opensearch::ClusterApi {
     return Call([&]() -> StatusOr<rollout::HealthView> { return *health; });
   }
 
-  bool IsEmpty() override {
+  std::optional<bool> IsEmpty() override {
     const auto health = Health();
-    return health.ok() && health->status != "red" && health->active_primary_shards == 0;
+    if (!health.ok() || health->status == "red") return std::nullopt;
+    return health->active_primary_shards == 0;
   }
 
   StatusOr<std::string> WriteBlocks() override {

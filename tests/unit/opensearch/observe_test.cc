@@ -213,6 +213,20 @@ TEST(ObserveBlocks, NamesThoseOfTheClusterAndOfIndexes) {
   EXPECT_EQ(blocks({403, "{}"}), "unknown");
 }
 
+TEST(ObserveWhetherEmpty, IsUnknownWithoutAListOfIndexes) {
+  const auto is_empty = [](const Reply& reply) {
+    HttpServer server([&reply](const SeenRequest& seen) {
+      return seen.target.find("level=indices") == std::string::npos ? ReplayAll("2.19.1")(seen)
+                                                                    : reply;
+    });
+    return ApiOf(SpecOf({server.url()}))->IsEmpty();
+  };
+  EXPECT_EQ(is_empty({200, R"({"status": "green", "indices": {".tasks": {}}})"}), true);
+  EXPECT_EQ(is_empty({200, R"({"status": "red", "indices": {"logs": {}}})"}), false);
+  EXPECT_EQ(is_empty({200, R"({"status": "red"})"}), std::nullopt);
+  EXPECT_EQ(is_empty({403, "{}"}), std::nullopt);
+}
+
 TEST(ObserveEndpoints, SaysWhatIsWrongWithEach) {
   HttpServer good(ReplayAll("2.19.1"));
   HttpServer web([](const SeenRequest&) { return Reply{200, "<html>It works!</html>"}; });
