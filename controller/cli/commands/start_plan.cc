@@ -92,9 +92,10 @@ Exit StartPlan(Session& session, const PlanArgs& args, const v1::Plan& plan, boo
   if (status.ok()) {
     if (args.yes || session.options().verbose) session.Explain({Line()});
     if (args.detach) return Detach(session, response.rollout());
+    const v1::RolloutState state = response.rollout().state();
     // A person would take the old ending for the present state. Scripts get its events again.
     if (!args.plan.empty() && session.is_table() &&
-        response.rollout().state() == v1::ROLLOUT_STATE_SUCCEEDED) {
+        (state == v1::ROLLOUT_STATE_SUCCEEDED || state == v1::ROLLOUT_STATE_ROLLED_BACK)) {
       session.Say(
           "This plan has already run, so nothing was changed. For its result: drover rollout "
           "show " +
