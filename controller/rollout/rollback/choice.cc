@@ -32,7 +32,10 @@ StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string
     // Clients may have written to the restored indexes, so starting over is the owner's choice.
     return FailedPrecondition("rollback " + attempt +
                               " has restored the snapshot, and is paused. " +
-                              "To finish it: " + again + " --continue");
+                              "To finish it: " + again +
+                              " --continue. If it cannot continue, restore the snapshot again, "
+                              "which loses the writes since then: " +
+                              again + " --tier 3");
   }
   if (wanted == 0) return 3;
   return FailedPrecondition("rollback " + attempt +
