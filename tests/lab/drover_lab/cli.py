@@ -130,7 +130,7 @@ def _add_load_commands(commands) -> None:
         command = _add(commands, name, action, text)
         command.add_argument("name", metavar="NAME")
         if name in ("start", "run"):
-            command.add_argument("--rate", type=float, default=50, help="documents a second (default 50)")
+            command.add_argument("--rate", type=float, default=10, help="documents a second (default 10)")
             command.add_argument("--state", metavar="FILE", required=name == "run",
                                  help="where the counts are kept while it runs")
 
