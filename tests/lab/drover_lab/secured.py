@@ -30,8 +30,6 @@ COLLECTIONS = "org.apache.commons:commons-collections4:4.4"
 DOCKERFILE = """ARG PLAIN
 FROM ${PLAIN}
 COPY --chown=1000 home/ /usr/share/opensearch/
-# OpenJDK 21 crashes where the plugin's classes meet the archive made without it (seen with 3.4.0 and its Java agent).
-RUN rm -f /usr/share/opensearch/cds/opensearch.jsa
 """
 # In the form of environment variables, as the plain settings of a node are given.
 NODE_SETTINGS = (
