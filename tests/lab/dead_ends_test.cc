@@ -181,9 +181,15 @@ TEST_F(LongDeadEndTest, TheGateWaitsForAReindex) {
       Call("POST", "/_reindex?wait_for_completion=false&requests_per_second=0.5",
            R"({"source": {"index": "seed-*", "size": 2}, "dest": {"index": "copy"}})")
           .value("task", "");
+  WaitUntil(
+      "P42 to count the task's documents",
+      [&] {
+        return Expect(2, {"cluster", "check", name()}).find("of 200 documents") !=
+               std::string::npos;
+      },
+      Millis(60'000));
   Expect(0, {"rollout", "resume", name()});
   AwaitShown("would interrupt reindex task");
-  EXPECT_THAT(Expect(2, {"cluster", "check", name()}), HasSubstr("of 200 documents"));
   Call("POST", "/_reindex/" + task + "/_rethrottle?requests_per_second=-1");
   Expect(0, {"rollout", "watch", name()});
   const json result = Call("GET", "/_tasks/" + task)["response"];
