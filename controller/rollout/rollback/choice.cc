@@ -33,7 +33,7 @@ StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string
     return FailedPrecondition("rollback " + attempt +
                               " has restored the snapshot, and is paused. " +
                               "To finish it: " + again +
-                              " --continue. If it cannot continue, restore the snapshot again, "
+                              " --continue; if it cannot continue, restore the snapshot again, "
                               "which loses the writes since then: " +
                               again + " --tier 3");
   }
