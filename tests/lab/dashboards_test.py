@@ -58,7 +58,7 @@ class LongTest(ServingCase):
 
         self.edit("COMPANION_TENANT_EXIT_SECONDS=3", "COMPANION_LOAD_SECONDS=900")
         self.shell(*self.compose, "up", "-d")
-        self.says(("status", "."), "nothing needs attention")
+        self.says(("status", "."), "unconfirmed", "dashboards@localhost is not ready yet")
         self.edit("COMPANION_LOAD_SECONDS=900", "COMPANION_SECURED=1")
         self.shell(*self.compose, "up", "-d")
         self.says(("repair", ".", "--plan"), "nothing to repair")
