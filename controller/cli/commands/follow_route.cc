@@ -187,15 +187,12 @@ class RouteFollower {
 
   Exit Attach() {
     if (!args_.detach && !route_.is_preliminary()) session_.Say("Attaching to it.");
-    return Follow(std::nullopt);
+    return Follow(0);
   }
 
-  // `asked_at` is the last event before this command has asked for something.
-  Exit Follow(std::optional<uint64_t> asked_at) {
-    const WatchOptions options{.id = route_.rollout().id(),
-                               .since = asked_at.value_or(0),
-                               .resumed_at = asked_at,
-                               .is_preliminary = route_.is_preliminary()};
+  Exit Follow(uint64_t since) {
+    const WatchOptions options{
+        .id = route_.rollout().id(), .since = since, .is_preliminary = route_.is_preliminary()};
     if (args_.detach && !options.is_preliminary) {
       const Exit exit = session_.Show(route_.rollout(), {});
       session_.Say("follow it with: drover rollout watch " + options.id);

@@ -147,8 +147,7 @@ Exit ContinueRepair(Session& session, const PlanArgs& args, const local::OpenWor
       session.CallToStart(session.connection().rollouts(), &v1::RolloutService::Stub::ResumeRollout,
                           request, response, kObserveTimeout);
   if (!status.ok()) return session.Fail(status);
-  return FollowRepair(session,
-                      {.id = open.id, .since = *open.paused_at, .resumed_at = open.paused_at});
+  return FollowRepair(session, {.id = open.id, .since = *open.paused_at});
 }
 
 Exit StartRepair(Session& session, const RepairArgs& args, const v1::Plan& plan) {

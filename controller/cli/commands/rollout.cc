@@ -134,7 +134,6 @@ Exit Control(Session& session, const RolloutArgs& args, v1::CampaignRequest what
     WatchOptions options;
     options.id = rollout.id();
     options.since = rollout.sequence();
-    if (rollout.state() == v1::ROLLOUT_STATE_PAUSED) options.resumed_at = rollout.sequence();
     return Watch(session, options);
   }
   Line line("rollout " + Sanitize(rollout.id()) + " of " + Sanitize(rollout.cluster()) + " ");

@@ -126,8 +126,7 @@ bool AbortPausedRollout(Session& session, const std::string& id, uint64_t sequen
   const grpc::Status status =
       session.Call(session.connection().rollouts(), &RolloutStub::AbortRollout, request, response,
                    kObserveTimeout);
-  return status.ok() &&
-         Watch(session, {.id = id, .since = sequence, .resumed_at = sequence}) == Exit::kAborted;
+  return status.ok() && Watch(session, {.id = id, .since = sequence}) == Exit::kAborted;
 }
 
 std::optional<RunFailure> HandleFailedRollout(Session& session, const PlanArgs& args,

@@ -46,8 +46,7 @@ class CampaignWatch {
     for (const auto& [name, cluster] : clusters_) *campaign_.add_clusters() = cluster;
     output_.Take(message.events());
     if (HasEnded(campaign_.state())) return true;
-    if (GoesOn(campaign_.state()) || options_.through_pauses) return false;
-    return !options_.resumed_at || campaign_.sequence() > *options_.resumed_at;
+    return !GoesOn(campaign_.state()) && !options_.through_pauses;
   }
 
   Exit Finish() {

@@ -121,8 +121,7 @@ class RolloutWatch {
       if (from->second == "RESTORING") without_pause_ = false;
     }
     if (HasEnded(rollout_.state())) return true;
-    if (rollout_.state() != v1::ROLLOUT_STATE_PAUSED || options_.through_pauses) return false;
-    return !options_.resumed_at || rollout_.sequence() > *options_.resumed_at;
+    return rollout_.state() == v1::ROLLOUT_STATE_PAUSED && !options_.through_pauses;
   }
 
   // It ends with the repair that follows the move.

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "controller/cli/session.h"
@@ -18,8 +17,6 @@ struct WatchOptions {
   uint64_t since = 0;
   // Goes on while the rollout is paused instead of ending with exit code 5.
   bool through_pauses = false;
-  // A pause that the rollout was in at this sequence is over: it was just resumed.
-  std::optional<uint64_t> resumed_at = {};
   // The command goes on afterwards, so the ending offers no next step.
   bool is_preliminary = false;
   // If set, it is called in place of the ending when the rollout was refused for lack of a login,

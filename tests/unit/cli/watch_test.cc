@@ -192,15 +192,13 @@ TEST_F(WatchTest, OtherErrorsAreNotTriedAgain) {
   EXPECT_EQ(result.err, "error: no rollout 7f3c; there is 11112222\n");
 }
 
-TEST_F(WatchTest, ResumeWatchesPastThePauseItEnded) {
+// The controller handles the request before it responds, so a pause in the response is a new one.
+TEST_F(WatchTest, ResumeEndsIfTheRolloutHasAlreadyPausedAgain) {
   rollouts_.resume = [](const v1::ResumeRolloutRequest&, v1::ResumeRolloutResponse& response) {
     *response.mutable_rollout() = Message(v1::ROLLOUT_STATE_PAUSED, {7}).rollout();
     return grpc::Status::OK;
   };
-  Send({Message(v1::ROLLOUT_STATE_PAUSED, {7}), Message(v1::ROLLOUT_STATE_ROLLING, {8}),
-        Message(v1::ROLLOUT_STATE_SUCCEEDED, {9})});
-  EXPECT_EQ(Run({"rollout", "resume", "7f3c", "--watch"}).exit, Exit::kOk);
-  Send({Message(v1::ROLLOUT_STATE_PAUSED, {7}), Message(v1::ROLLOUT_STATE_PAUSED, {8})});
+  Send({Message(v1::ROLLOUT_STATE_PAUSED, {7}), Message(v1::ROLLOUT_STATE_SUCCEEDED, {8})});
   EXPECT_EQ(Run({"rollout", "resume", "7f3c", "--watch"}).exit, Exit::kPaused);
 }
 
