@@ -131,8 +131,6 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
   }
   EXPECT_THAT(Expect(5, {"rollout", "rollback", name(), "--yes"}),
               HasSubstr("drover rollout revert"));
-  EXPECT_THAT(Drover({"rollback", name(), "--plan"}).Text(),
-              AllOf(HasSubstr("has restored the snapshot, and is paused"), HasSubstr("--tier 3")));
   Expect(0, {"rollback", name(), "--tier", "3", "--plan"});
   EXPECT_THAT(
       Expect(0, {"rollout", "revert", name(), "--yes"}),

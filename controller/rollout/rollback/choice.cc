@@ -29,12 +29,11 @@ StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string
     if (last->plan->undo->tier != 3 || last->phase != Phase::kPaused) return wanted;
     // Only a new plan reaches a node that it has skipped.
     if (wanted == 0 && std::ranges::any_of(last->members, &MemberState::skipped)) return 3;
-    // Clients may have written to the restored indexes, so starting over is the owner's choice.
     return FailedPrecondition("rollback " + attempt +
-                              " has restored the snapshot, and is paused. " +
+                              " is paused, and clients may have written to the restored indexes. " +
                               "To finish it: " + again +
                               " --continue; if it cannot continue, restore the snapshot again, "
-                              "which loses the writes since then: " +
+                              "which loses those writes: " +
                               again + " --tier 3");
   }
   if (wanted == 0) return 3;
