@@ -6,6 +6,7 @@ import sys
 import threading
 import time
 import unittest
+import urllib.error
 import urllib.request
 
 from drover_lab import check, companion, hosts, images, settings
@@ -32,12 +33,18 @@ def dashboards(*variables):
 """
 
 
-def open_page():
+def page_status():
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(PAGE, timeout=5):
-            return True
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(PAGE, timeout=5) as response:
+            return response.status
+    except urllib.error.HTTPError as error:
+        return error.code
     except OSError:
-        return False
+        return None
+
+
+def open_page():
+    return page_status() == 200
 
 
 class LongTest(ServingCase):
@@ -61,6 +68,7 @@ class LongTest(ServingCase):
         self.says(("status", "."), "unconfirmed", "dashboards@localhost is not ready yet")
         self.edit("COMPANION_LOAD_SECONDS=900", "COMPANION_SECURED=1")
         self.shell(*self.compose, "up", "-d")
+        wait_until("the request for a login", lambda: page_status() == 401, 60)
         self.says(("repair", ".", "--plan"), "nothing to repair")
         self.shell(*self.compose, "stop", "dashboards")
         self.says(("status", "."), "nothing needs attention")
