@@ -31,7 +31,7 @@ def bring_up(name, version, host_list, per_host, heap, style, offset, repository
         spec = specs.plan(name, version, host_list, per_host, heap, style, offset, repository, layout)
         specs.save(spec)
         if spec.secured and not spec.demo_security:
-            secured.make_certificates(name, [settings.host_address(h) for h in spec.hosts], days=365)
+            secured.make_certificates(name, [settings.host_address(h) for h in spec.hosts])
     projects.write(spec)
     if prepare:
         prepare(spec)

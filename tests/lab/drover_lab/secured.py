@@ -89,7 +89,7 @@ def make_user(client) -> None:
                 {"password": PASSWORD, "backend_roles": ["admin"]})
 
 
-def make_certificates(name: str, addresses, days: int = 30) -> None:
+def make_certificates(name: str, addresses, days: int = 365) -> None:
     """One authority, one certificate for all nodes of the cluster, one for the administrator, and the password."""
     target = folder(name)
     shutil.rmtree(target, ignore_errors=True)
