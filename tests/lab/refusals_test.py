@@ -6,7 +6,7 @@ import sys
 import unittest
 from unittest import mock
 
-from drover_lab import check, hosts, images
+from drover_lab import check, hosts, images, terminal
 from drover_lab.shell import exclusive, wait_until, write_file
 from single_host_test import HOST, NEW, OLD, UPGRADE, SingleHostCase
 
@@ -103,7 +103,7 @@ class ImageTest(RefusalCase):
         self.assertNotIn("--image", output)
         self.shell(*re.search(r"docker tag \S+ \S+", output)[0].split())
         write_file(self.directory / "Dockerfile", f"FROM {images.reference(NEW)}\n")
-        self.shell(*self.compose, "build", "opensearch")
+        self.expect(terminal.paste(HOST, re.search(r"docker compose .*? build opensearch", output)[0], self.directory), 0)
         self.expect(self.drover(*UPGRADE, "--from-files"), 0)
         self.assert_cluster(NEW)
 
