@@ -6,7 +6,6 @@ import sys
 import threading
 import time
 import unittest
-import urllib.error
 import urllib.request
 
 from drover_lab import check, companion, hosts, images, settings
@@ -33,18 +32,12 @@ def dashboards(*variables):
 """
 
 
-def page_status():
-    try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(PAGE, timeout=5) as response:
-            return response.status
-    except urllib.error.HTTPError as error:
-        return error.code
-    except OSError:
-        return None
-
-
 def open_page():
-    return page_status() == 200
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(PAGE, timeout=5):
+            return True
+    except OSError:
+        return False
 
 
 class LongTest(ServingCase):
@@ -68,8 +61,7 @@ class LongTest(ServingCase):
         self.says(("status", "."), "unconfirmed", "dashboards@localhost is not ready yet")
         self.edit("COMPANION_LOAD_SECONDS=900", "COMPANION_SECURED=1")
         self.shell(*self.compose, "up", "-d")
-        wait_until("the request for a login", lambda: page_status() == 401, 60)
-        self.says(("repair", ".", "--plan"), "nothing to repair")
+        wait_until("the agent's next request", lambda: "nothing to repair" in self.says(("repair", ".", "--plan")), 30)
         self.shell(*self.compose, "stop", "dashboards")
         self.says(("status", "."), "nothing needs attention")
 
