@@ -10,6 +10,7 @@ import csv
 import json
 import logging
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -59,12 +60,12 @@ def write_policy(host, smoke="/bin/true"):
 
 
 class Clients(contextlib.ExitStack):
-    """One writer and one reader. Partial search results are listed apart from failed requests."""
+    """One writer and one reader. Searches that a stop interrupts are listed apart from failed requests."""
 
-    def __init__(self, index):
+    def __init__(self, index, node_ids):
         super().__init__()
         self.index, self.sent, self.failures, self.written = index, collections.Counter(), [], 0
-        self.done, self.partial = threading.Event(), []
+        self.done, self.interrupted, self.node_ids = threading.Event(), [], node_ids
 
     def __enter__(self):
         for request in (self.bulk, self.search):
@@ -95,17 +96,25 @@ class Clients(contextlib.ExitStack):
         return errors
 
     def search(self, client):
-        answer = client.search(index=self.index, body={"query": {"term": {"n": 1}}})
+        import opensearchpy
+
+        try:
+            answer = client.search(index=self.index, body={"query": {"term": {"n": 1}}})
+        except opensearchpy.TransportError as error:
+            gone = re.findall(r"'phase': 'fetch'.*'node_not_connected_exception', 'reason': '\[([^]]+)]", repr(error))
+            return self.unless_interrupted({self.node_ids[name] for name in gone}, repr(error))
         shards = answer["_shards"]
         if shards["successful"] == shards["total"] and not answer["timed_out"]:
             return None
+        return self.unless_interrupted({failure.get("node") for failure in shards.get("failures", [])}, shards)
+
+    def unless_interrupted(self, nodes, problem):
         # No drain saves a search that is between its query and its fetch when a node stops. Only then does a failure name one
         # node although the shard has another copy. There is one reader, so each node can cause that once.
-        nodes = {failure.get("node") for failure in shards.get("failures", [])}
-        if len(nodes) != 1 or None in nodes or nodes <= set(self.partial):
-            return shards
-        print(f"partial result: {shards}", flush=True)
-        self.partial += nodes
+        if len(nodes) != 1 or None in nodes or nodes <= set(self.interrupted):
+            return problem
+        print(f"interrupted search: {problem}", flush=True)
+        self.interrupted += nodes
         return None
 
 
@@ -149,10 +158,11 @@ class LongLoadBalancerTest(unittest.TestCase):
         wait_until("all servers", lambda: pool() == ALL_UP, 60)
         self.spec.client.call("PUT", "/orders", {"settings": {"number_of_shards": 3, "number_of_replicas": 1}})
         clusters.wait_complete(self.spec, 60)
-        with Clients("orders") as clients:
+        nodes = self.spec.client.call("GET", "/_cat/nodes?h=name,id&full_id&format=json")
+        with Clients("orders", {node["name"]: node["id"] for node in nodes}) as clients:
             work()
         print(f"RESULT {self.id().split('.')[-1]}: {len(clients.failures)} failed of {dict(clients.sent)}, "
-              f"{len(clients.partial)} partial results", flush=True)
+              f"{len(clients.interrupted)} interrupted searches", flush=True)
         self.spec.client.call("POST", "/orders/_refresh")
         self.assertGreaterEqual(self.spec.client.call("GET", "/orders/_count")["count"], clients.written)
         self.spec.client.call("DELETE", "/orders")
