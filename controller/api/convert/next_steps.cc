@@ -201,14 +201,17 @@ class Adviser {
     });
   }
 
-  // A check has refused that image before, and a restart needs nodes of one version.
+  // A check has refused that image before, no node can be downgraded, and a restart needs nodes of
+  // one version.
   [[nodiscard]] bool WouldFailCheck(const Rollout& rollout, const Candidate& one,
                                     const rollout::Route& route) const {
     if (!one.request || !now_.Newest() || one.action.purpose() == pb::ACTION_PURPOSE_ROLL_BACK)
       return false;
     if (rollout.refused == rollout::Refused::kCheck && !one.request->image.empty()) return true;
-    return one.request->kind == rollout::Kind::kRestart && route.step == RouteStep::kPlan &&
-           now_.Oldest() != now_.Newest();
+    if (route.step != RouteStep::kPlan) return false;
+    if (one.request->kind == rollout::Kind::kRestart) return now_.Oldest() != now_.Newest();
+    const auto target = rollout::ParseVersion(one.request->to_version);
+    return target && target < now_.Newest();
   }
 
   // A node that has only exited gets a repair, which finds out why.
@@ -222,7 +225,8 @@ class Adviser {
     request.kind = rollout::Kind::kUpgrade;
     request.members.clear();
     request.image.clear();
-    Add(MakeAction(pb::ACTION_PURPOSE_UPGRADE_REMAINING,
+    const bool all_have_it = now_.open != nullptr && now_.Oldest() == now_.Newest();
+    Add(MakeAction(all_have_it ? pb::ACTION_PURPOSE_CONTINUE : pb::ACTION_PURPOSE_UPGRADE_REMAINING,
                    "Goes on with the newest version that a node has run.", ""),
         request);
   }
