@@ -24,6 +24,7 @@ ADMINISTRATOR = ("admin", "admin")
 # Whom Drover comes in as. No test may find this password anywhere but in its file.
 USER, PASSWORD = "drover", "lab-Secret-7f3c91"
 NODE_USER = 1000
+VALID_DAYS = 365
 RULE_FRAMEWORK = base_image.RECIPE / "rule-framework"
 # The security plugin of 3.x has it from the module that it extends.
 COLLECTIONS = "org.apache.commons:commons-collections4:4.4"
@@ -89,26 +90,26 @@ def make_user(client) -> None:
                 {"password": PASSWORD, "backend_roles": ["admin"]})
 
 
-def make_certificates(name: str, addresses, days: int = 365) -> None:
+def make_certificates(name: str, addresses) -> None:
     """One authority, one certificate for all nodes of the cluster, one for the administrator, and the password."""
     target = folder(name)
     shutil.rmtree(target, ignore_errors=True)
     target.mkdir(parents=True)
-    run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", days, "-subj", "/CN=lab authority",
+    run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", VALID_DAYS, "-subj", "/CN=lab authority",
          "-keyout", target / "ca-key.pem", "-out", target / "ca.pem"])
     names = ",".join(f"IP:{a}" for a in addresses)
-    _certificate(target, "node", f"subjectAltName={names}\nextendedKeyUsage=serverAuth,clientAuth\n", days)
-    _certificate(target, "admin", "extendedKeyUsage=clientAuth\n", days)
+    _certificate(target, "node", f"subjectAltName={names}\nextendedKeyUsage=serverAuth,clientAuth\n")
+    _certificate(target, "admin", "extendedKeyUsage=clientAuth\n")
     write_file(target / "password", PASSWORD + "\n", mode=0o600)
     run(["chown", "-R", f"{NODE_USER}:{NODE_USER}", target])
 
 
-def _certificate(target: Path, name: str, extensions: str, days: int) -> None:
+def _certificate(target: Path, name: str, extensions: str) -> None:
     write_file(target / f"{name}.ext", extensions)
     run(["openssl", "req", "-newkey", "rsa:2048", "-nodes", "-subj", f"/CN={name}", "-keyout", target / f"{name}-key.pem",
          "-out", target / f"{name}.csr"])
     run(["openssl", "x509", "-req", "-in", target / f"{name}.csr", "-CA", target / "ca.pem", "-CAkey", target / "ca-key.pem",
-         "-CAcreateserial", "-days", days, "-extfile", target / f"{name}.ext", "-out", target / f"{name}.pem"])
+         "-CAcreateserial", "-days", VALID_DAYS, "-extfile", target / f"{name}.ext", "-out", target / f"{name}.pem"])
 
 
 def _add_rule_framework(version: str, module: Path) -> None:
