@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from .. import contents, drover, images, load, local, secured, terminal
+from .. import clusters, contents, drover, images, load, local, secured, terminal
 from ..load_client import INDEX as LOAD_INDEX
 from ..rest import Cluster
 from ..shell import LabError, exclusive, run, say, wait_until
@@ -211,7 +211,10 @@ class Runner:
 
         wait_until("the first node to stop", stopped_a_node_or_halted, STEP_TIMEOUT, every=0.5)
         self._drover("rollout", "pause", NAME)
-        return self._drover("rollout", "watch", NAME)
+        code = self._drover("rollout", "watch", NAME)
+        # A pause waits only 30 seconds for a node to boot. A slower one has to join without further help.
+        clusters.wait_complete(self.site.spec, STEP_TIMEOUT, wanted="yellow")
+        return code
 
     def _execute(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         argv = [str(drover.program("drover")), "--timeout", f"{STEP_TIMEOUT}s"]
