@@ -222,17 +222,19 @@ class LongOneNodeTest(RehearsalCase):
     def test_twenty_beside_a_client(self):
         self.start_one(OLD)
         self.write_large_index()
-        done, failures, written = threading.Event(), [], []
+        done, failures, written, answers = threading.Event(), [], [], []
 
         def write():
             while not done.wait(0.02):
                 number = len(written)
+                # One new index for each rehearsal, however long that takes: a hundred would fill the node's heap.
+                index = f"log-{min(number // 150, len(answers))}"
                 try:
-                    bulk(self.client, f"log-{number // 150}", [(f"{number}-{i}", {"line": f"word{i} text", f"field{number % 150 // 30}": i})
-                                                              for i in range(10)])
+                    bulk(self.client, index, [(f"{number}-{i}", {"line": f"word{i} text", f"field{number % 150 // 30}": i})
+                                              for i in range(10)])
                     written.append(number)
                     if number % 25 == 24:
-                        self.call("POST", f"/log-{number // 150}/_forcemerge?max_num_segments=1")
+                        self.call("POST", f"/{index}/_forcemerge?max_num_segments=1")
                     self.call("GET", "/log-*,large/_search?q=word1&_source=false")
                 except (LabError, AssertionError) as error:
                     failures.append(error)
@@ -248,6 +250,7 @@ class LongOneNodeTest(RehearsalCase):
                 # Only those of the large index are known to be complete.
                 self.assertEqual([path for path in before.keys() & after.keys() if before[path][:2] != after[path][:2]
                                   or (before[path] != after[path] and path.stat().st_size > 2_000_000)], [])
+                answers.append(answer)
         finally:
             done.set()
             client.join()
