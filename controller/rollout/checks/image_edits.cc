@@ -4,6 +4,7 @@
 #include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
+#include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -86,6 +87,9 @@ Problem TagProblem(const CheckInput& in, const Match& match) {
     return ProblemAt(where, what + " is pinned by its digest", PinnedRemedy(in, match, present));
   }
   if (is_named || KindOfTag(present, match.node->version) != TagKind::kOther) return {};
+  // A node that crashes is in the cluster only at times. The tags of the others decide.
+  if (in.request.adopt && health::IsFaultOfContainer(HealthOf(match, in.spec, in.world).cause))
+    return {};
   return ProblemAt(where,
                    what + " is not tagged with the running version (" + match.node->version + ")",
                    "specify the full image reference: --image " + ParseImage(present).repository +
