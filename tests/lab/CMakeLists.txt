@@ -56,6 +56,8 @@ drover_lab_script(lab_rehearsal lab rehearsal_test.py ${PROJECT_BINARY_DIR}/bin 
 foreach(name OneNode Published)
   drover_lab_script(lab_rehearsal_${name} lab-all rehearsal_test.py ${PROJECT_BINARY_DIR}/bin Long${name}Test)
 endforeach()
+# More than thirty rehearsals, each with two boots.
+set_tests_properties(lab_rehearsal_OneNode PROPERTIES TIMEOUT 3600)
 foreach(name Access Files)
   drover_lab_script(lab_owner_${name} lab-all owner_changes_test.py ${PROJECT_BINARY_DIR}/bin Long${name}Test)
 endforeach()
