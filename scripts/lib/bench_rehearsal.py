@@ -19,9 +19,7 @@ from drover_lab import clusters, hosts, local, network, specs
 from drover_lab.engine import entered
 from drover_lab.shell import LabError, wait_until
 
-SPACE_SHARE, MEMORY_LIMIT, AIM_IN_BOOTS = 0.01, 1.25, 3
-# The agent copies this much instead of linking it, at any size of the data: see SmallFileBudget.
-SMALL_FILES_BYTES = 8 << 20
+SPACE_LIMIT, MEMORY_LIMIT, AIM_IN_BOOTS = 1.01, 1.25, 3
 
 
 def search_milliseconds() -> float:
@@ -72,10 +70,10 @@ def measure(gigabytes: float, log: TextIO) -> tuple[list[Row], float]:
     if process.returncode != 0:
         raise LabError(f"drover exited with {process.returncode}; see {log.name}")
     label = f"{gigabytes:g} GB"
-    space_limit = SMALL_FILES_BYTES + SPACE_SHARE * before
     return [(f"{label}: a rehearsal, and one boot, seconds", f"{seconds:.1f}, {boot:.1f}", "", True),
             ratio_row(f"{label}: rehearsal / boot", seconds / boot, AIM_IN_BOOTS),
-            Amount(f"{label}: extra disk space, MB", f"{(space - before) / 1e6:.1f}", round(space_limit / 1e6, 1)),
+            (f"{label}: extra disk space, MB", f"{(space - before) / 1e6:.1f}", "", True),
+            Amount(f"{label}: disk space, peak / before", f"{space / before:.3f}", SPACE_LIMIT),
             (f"{label}: a live search at rest, ms", median_and_worst(at_rest), "", True),
             (f"{label}: a live search meanwhile, ms", median_and_worst(latencies), "", True),
             Amount(f"{label}: peak memory of Drover's programs, MB", f"{memory:.0f}")], memory
