@@ -58,9 +58,10 @@ class Client(threading.Thread):
 
 
 def disk_bytes(*paths: str) -> int:
-    """Counts a file with several names once."""
-    done = run(["du", "--summarize", "--total", "--block-size=1", *paths], capture_output=True, text=True, check=True)
-    return int(done.stdout.split()[-2])
+    """Counts a file with several names once. du counts it twice if it gains or loses a name meanwhile."""
+    done = run(["find", *paths, "-printf", r"%D:%i %b\n"], capture_output=True, text=True, check=True)
+    blocks = dict(line.split() for line in done.stdout.splitlines())
+    return 512 * sum(map(int, blocks.values()))
 
 
 def profile(start: float, end: float) -> list[float]:
