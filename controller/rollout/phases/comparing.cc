@@ -25,12 +25,12 @@ void AppendAll(const std::vector<std::string>& more, std::vector<std::string>* a
   all->insert(all->end(), more.begin(), more.end());
 }
 
-// On request, since `before`. A rollback deletes indexes itself, to restore them.
+// On request, since `before`. A restore of the snapshot deletes indexes itself.
 bool WasDeleted(const Rollout& rollout, const World& world, const Inventory& before,
                 const std::string& index) {
   const auto deleted = world.contents.deleted_indices.find(index);
   return deleted != world.contents.deleted_indices.end() && deleted->second >= before.at &&
-         !ReplacedAllData(rollout);
+         (!ReplacedAllData(rollout) || rollout.plan->undo->tier == 2);
 }
 
 // Takes those indexes out of `missing`.

@@ -9,9 +9,28 @@
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
 
 namespace drover::rollout {
+namespace {
+
+// The inventory is from the upgrade's start. Volume backups also have the indexes that clients
+// created from then until the stop. One without operations may be from just after the restart.
+void ExpectIndexesAtStop(const ClusterObservation& cluster, const Inventory& now, Undo* undo) {
+  const auto expected = undo->expected.sections.find(kIndexSection);
+  if (!undo->operations || expected == undo->expected.sections.end()) return;
+  const auto& objects = now.sections.at(kIndexSection).objects;
+  for (const IndexView& index : cluster.indices) {
+    const auto count = undo->operations->find(OperationsKey(index));
+    const auto object = objects.find(IndexObject(index.name));
+    if (index.open && count != undo->operations->end() && count->second > 0 &&
+        object != objects.end())
+      expected->second.objects.insert(*object);
+  }
+}
+
+}  // namespace
 
 // A plan of an earlier release does not list them, and then the cluster may.
 void AddRepositoriesInUse(const Rollout& undone, const World& world, Plan* plan) {
@@ -74,6 +93,7 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
         "the actions of that state";
   }
   if (!answers) return;
+  ExpectIndexesAtStop(world.cluster, now, &undo);
   std::vector<std::string> newer = NewerObjects(undo.expected, now);
   for (const auto& [name, at] : world.contents.deleted_indices) {
     const std::string object = IndexObject(name);

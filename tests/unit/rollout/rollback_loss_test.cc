@@ -183,6 +183,21 @@ TEST(LossTest, TheOutcomeNamesAnIndexThatWasCreatedAfterThePlan) {
   EXPECT_THAT(h.rollout().outcome, ::testing::Contains("not kept: index late"));
 }
 
+TEST(LossTest, WhatClientsChangedBeforeTheStopIsNoLoss) {
+  Harness undone = FullStop();
+  undone.Run([&] { return undone.rollout().inventory != nullptr; });
+  undone.world.contents.deleted_indices["logs"] = undone.now();
+  undone.world.cluster.indices.front().name = "early";
+  for (ShardView& shard : undone.world.cluster.shards) shard.index = "early";
+  undone.Run();
+  Harness h = Back(undone, *UndoOf(undone));
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_THAT(h.rollout().outcome, ::testing::Contains("deleted by clients: index logs"));
+  EXPECT_THAT(h.rollout().outcome,
+              ::testing::Each(::testing::Not(::testing::ContainsRegex("not kept|missing"))));
+}
+
 TEST(LossTest, ARollbackCanBeAbortedOnceTheOwnerHasStartedTheNodes) {
   Harness undone = FullStop();
   undone.Run();
