@@ -224,9 +224,9 @@ Status KeepsImage(const std::string& service, const v1::Kept& kept, const std::s
   if (kept.image_id().empty() || kept.image_id() == image_id) return OkStatus();
   return VerbError(
       v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
-      "A new container of " + service +
-          " would not run the planned image: " + (kept.image().empty() ? "its tag" : kept.image()) +
-          " is " + Short(image_id) + " on this host now and was " + Short(kept.image_id()) +
+      "A new container of " + service + " would not run the planned image " +
+          Short(kept.image_id()) + (kept.image().empty() ? "" : " (" + kept.image() + ")") +
+          ", but " + Short(image_id) +
           "; the tag has moved, or the files name another image: undo that, or plan again");
 }
 
