@@ -24,7 +24,8 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
       files_({parts.engine, &catalog_, parts.policy, parts.state_dir, parts.may_replace}),
       stops_({parts.engine, parts.compose, &catalog_, parts.policy, parts.clock, &guarded_,
               &mounts_, &files_, parts.state_dir, parts.terminate, &images_, &runs_}),
-      starts_({parts.engine, &catalog_, &guarded_, &mounts_, parts.state_dir, &images_}),
+      starts_(
+          {parts.engine, &catalog_, &guarded_, &mounts_, parts.state_dir, &images_, &retained_}),
       volumes_({&folders_, &retained_, parts.engine, &catalog_, &images_}),
       trials_({parts.engine, &catalog_, &guarded_, parts.policy, &retained_, parts.state_dir,
                parts.proc}),

@@ -65,6 +65,7 @@ void Fill(const rollout::UpService& verb, pb::Verb* out) {
   out->mutable_up_service()->set_recreate(verb.recreate);
   if (verb.kept != rollout::Kept{}) Fill(verb.kept, out->mutable_up_service()->mutable_kept());
   out->mutable_up_service()->set_or_former(verb.or_former);
+  out->mutable_up_service()->set_backup(verb.backup);
 }
 void Fill(const rollout::RunHook& verb, pb::Verb* out) {
   static_assert(static_cast<int>(rollout::HookPart::kAction) + 1 == pb::HOOK_PART_ACTION);

@@ -69,6 +69,8 @@ struct UpService {
   // Id of the container that is started as it is, by the Engine alone; empty: it comes up by
   // Compose.
   std::string former = {};
+  // The start fails if a container of another image has run since the backup of this name.
+  std::string backup = {};
   bool operator==(const UpService&) const = default;
 };
 struct DownProject {

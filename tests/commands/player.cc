@@ -79,6 +79,10 @@ class Player {
     const std::string& verb = words.front();
     const std::function<bool()> during = Interruption(step);
     site_.on_comparison = StartMeanwhile(step);
+    for (SimHost& host : site_.hosts) {
+      host.starts_before_up =
+          std::ranges::count(step.details, "meanwhile start " + host.node() + " late") > 0;
+    }
     for (const std::string& detail : step.details) {
       if (detail.starts_with("shows "))
         owner_.drover.awaited_output = detail.substr(detail.find(' ') + 1);

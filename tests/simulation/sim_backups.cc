@@ -23,7 +23,8 @@ SimHost::Data SimHost::CurrentData() const {
 }
 
 SimHost::Saved SimHost::CurrentSaved(bool temporary) const {
-  return {image_, content_, joins_, CurrentData(), all_joins_, container_revision_, temporary};
+  return {image_,    content_,   joins_, CurrentData(), all_joins_, container_revision_,
+          temporary, started_at_};
 }
 
 void SimHost::SetAside(const std::string& name) {

@@ -1,4 +1,6 @@
 // What comes back of a container that a verb has stopped: a new one, or the one from before.
+#include <utility>
+
 #include "controller/model/version.h"
 #include "tests/simulation/sim_host.h"
 
@@ -56,6 +58,11 @@ OperationEnd SimHost::Up() const {
 }
 
 OperationEnd SimHost::MakeAnew(const OperationId& id, const rollout::UpService& up) {
+  if (std::exchange(starts_before_up, false)) StartByHand();
+  const auto backup = saved_.find(up.backup);
+  if (backup != saved_.end() && IdOf(image_, content_) != up.kept.image_id &&
+      (running_ || started_at_ > backup->second.started_at))
+    return Failed(OperationErrorCode::kComposeFailed, "it was started after its backup");
   if (ComposeFails()) return Failed(OperationErrorCode::kComposeFailed, "Compose fails");
   if (BreaksFileRule(up.kept)) {
     return Failed(OperationErrorCode::kFileChanged, "its files name " + file_image_);

@@ -169,6 +169,8 @@ class SimHost {
   bool answers_clients() const { return !unreachable_; }
   // Its agent would report now.
   std::function<void()> on_fault = [] {};
+  // The owner starts its container just before the next UpService.
+  bool starts_before_up = false;
 
  private:
   struct Verbs;
@@ -186,6 +188,7 @@ class SimHost {
     Data data = {};
     int all_joins = 0, revision = 0;
     bool temporary = false;
+    Time started_at{};
   };
   // sim_backups.cc
   Data CurrentData() const;

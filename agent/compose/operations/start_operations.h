@@ -10,6 +10,7 @@
 #include "agent/compose/containers/mount_identity.h"
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/job.h"
+#include "agent/compose/operations/retained_data.h"
 
 namespace drover::agent {
 
@@ -23,6 +24,7 @@ class StartOperations {
     const MountIdentity* mounts = nullptr;
     std::string state_dir;
     ImageOperations* images = nullptr;
+    RetainedData* retained = nullptr;
   };
 
   explicit StartOperations(Parts parts) : parts_(std::move(parts)) {}
@@ -41,7 +43,8 @@ class StartOperations {
 
   Status UpByCompose(const Job& job, const Prepared& prepared,
                      const std::optional<ContainerDetail>& before);
-  Status MayStart(const v1::UpService& verb, const std::optional<ContainerDetail>& before,
+  Status CheckBackupIsCurrent(const Job& job, const ContainerDetail& before);
+  Status MayStart(const Job& job, const std::optional<ContainerDetail>& before,
                   const std::string& id);
   std::string StartWithHooks(const Job& job, const Prepared& prepared,
                              const ContainerDetail& container);

@@ -5,6 +5,7 @@
 #include "agent/compose/editing/traced_image.h"
 #include "agent/compose/operations/data_directories.h"
 #include "agent/compose/operations/image_operations.h"
+#include "agent/compose/operations/saved_container.h"
 #include "agent/compose/operations/start_operations.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/project/service_hooks.h"
@@ -57,14 +58,30 @@ StatusOr<std::optional<ContainerDetail>> SettleWithData(const std::string& state
 
 }  // namespace
 
+Status StartOperations::CheckBackupIsCurrent(const Job& job, const ContainerDetail& before) {
+  const v1::UpService& verb = job.order.verb().up_service();
+  if (verb.backup().empty() || before.image_id == verb.kept().image_id()) return OkStatus();
+  const StatusOr<SavedContainer> saved = LoadContainer(
+      parts_.retained->copies().PathOf({job.order.project(), verb.service(), verb.backup()}));
+  // A backup may lack the container, and one by an earlier release lacks its time.
+  const bool has_time = saved.ok() && saved->container.started_at != Time{};
+  const Time last_start = has_time ? saved->container.started_at : before.started_at;
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail now, parts_.engine->InspectContainer(before.id));
+  if (now.state != "running" && now.started_at <= last_start) return OkStatus();
+  return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
+                   "Something started the old container " + before.name +
+                       " after its backup, which may lack writes now; try again for a new backup");
+}
+
 // The new container of a service is there and was not started yet.
-Status StartOperations::MayStart(const v1::UpService& verb,
-                                 const std::optional<ContainerDetail>& before,
+Status StartOperations::MayStart(const Job& job, const std::optional<ContainerDetail>& before,
                                  const std::string& id) {
+  const v1::UpService& verb = job.order.verb().up_service();
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail next, parts_.engine->InspectContainer(id));
   if (!IsServiceContainer(next.labels)) return OkStatus();
   DROVER_RETURN_IF_ERROR(KeepsImage(verb.service(), verb.kept(), next.image_id));
   if (!before) return CheckDataIsMounted(parts_.state_dir, parts_.engine, next, verb.kept());
+  DROVER_RETURN_IF_ERROR(CheckBackupIsCurrent(job, *before));
   return KeepsPlaces(verb.service(), parts_.mounts->Of(*before).mounts, next.mounts,
                      verb.kept().paths());
 }
@@ -74,6 +91,7 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
   const v1::UpService& verb = job.order.verb().up_service();
   GuardRules rules;
   if (before) {
+    DROVER_RETURN_IF_ERROR(CheckBackupIsCurrent(job, *before));  // before Compose would stop it
     rules.keep = before->id;
     rules.aside = NameAside(before->name);
   }
@@ -82,7 +100,7 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
   DROVER_RETURN_IF_ERROR(KeepsFileImage(verb.service(), verb.kept(), image));
   rules.pulls = BuildFileOf(prepared.files, verb.service()).empty() &&
                 parts_.engine->InspectImage(image).status().code() == StatusCode::kNotFound;
-  rules.may_start = [&](const std::string& id) { return MayStart(verb, before, id); };
+  rules.may_start = [&](const std::string& id) { return MayStart(job, before, id); };
   RunOptions options = OptionsOf(job);
   options.on_line = TellingLines(job.progress);
   return parts_.guarded->GuardedUp(prepared.place, prepared.files,

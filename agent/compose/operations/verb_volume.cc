@@ -33,6 +33,9 @@ VolumeArguments ArgumentsOf(const v1::Verb& verb) {
       if (verb.restore_container().keep_data()) return {"/", {volume.name()}};
       return {volume.path(), {volume.name(), volume.aside()}};
     }
+    case v1::Verb::kUpService:
+      if (verb.up_service().backup().empty()) return {"/", {}};
+      return {"/", {verb.up_service().backup()}};
     default:
       if (verb.trial_start().backup().empty()) return {"/", {}};
       return {"/", {verb.trial_start().backup()}};

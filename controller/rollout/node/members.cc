@@ -117,7 +117,9 @@ void OrderUp(Engine& e, int i) {
   const bool recreate =
       e.plan().request.repair ? e.planned(i).recreates : !e.plan().ChangesVersion();
   // What it makes anew must not have been started by somebody else since the gate.
-  e.Order(i, "up", UpService{e.planned(i).service, recreate, KeptOf(e, i, true), or_former},
+  e.Order(i, "up",
+          UpService{e.planned(i).service, recreate, KeptOf(e, i, true), or_former, "",
+                    BackupToCheckAtStart(e, i)},
           kUpLimit, recreate ? std::optional<Millis>(kGateHolds) : std::nullopt);
 }
 

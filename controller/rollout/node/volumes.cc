@@ -142,6 +142,17 @@ void OnCopied(Engine& e, int i, const OperationEnd& end) {
         i, {{"copy", end.copy}, {"bytes", std::to_string(end.bytes)}});
 }
 
+std::string BackupToCheckAtStart(const Engine& e, int i) {
+  const Plan& plan = e.plan();
+  if (!plan.StopsAll() || !plan.ChangesVersion() || plan.undo || plan.request.repair) return "";
+  for (int other = 0; other < e.members(); ++other) {
+    // A refusal would leave nodes of both versions.
+    if (e.member(other).node.new_image() == NewImage::kYes) return "";
+    if (other != i && MayBeManager(e.planned(other))) return "";
+  }
+  return e.member(i).backup.taken() ? e.r().backups.name() : "";
+}
+
 void LookSinceCopy(Engine& e, int i) { ReadLastReport(e, i, "since-copy"); }
 
 // Its host may have started it after a reboot, or another controller may have put it back in

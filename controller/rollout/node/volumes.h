@@ -26,6 +26,8 @@ void OnCopied(Engine& e, int i, const OperationEnd& end);
 // Before the first member of a full stop starts: whether the member has run since its copy.
 void LookSinceCopy(Engine& e, int i);
 void OnSeenSinceCopy(Engine& e, int i, const ContainerSeen& seen);
+// For UpService::backup. The only cluster manager takes writes if it is started after that check.
+std::string BackupToCheckAtStart(const Engine& e, int i);
 
 }  // namespace drover::rollout
 

@@ -62,6 +62,56 @@ TEST_F(CopyVolume, IsRefusedWhileTheContainerRuns) {
   EXPECT_FALSE(fs::exists(Place()));
 }
 
+class StartAfterBackup : public CopyVolume {
+ protected:
+  StartAfterBackup() {
+    engine_.images["r:5000/os:2.19.1"] = {"sha256:new", {}, {}, Time{}};
+    EXPECT_EQ(Run(CopyOrder()).error().message(), "");
+    folder_.Write("srv/lab/compose.yaml", "services:\n  os1:\n    image: r:5000/os:2.19.1\n");
+  }
+  v1::StartOperation UpAfter(const std::string& backup) {
+    v1::StartOperation order = UpOrder(false);
+    order.mutable_verb()->mutable_up_service()->set_backup(backup);
+    order.mutable_verb()->mutable_up_service()->mutable_kept()->set_image_id("sha256:new");
+    return order;
+  }
+  std::string ErrorOfUp() { return Run(UpAfter("drover-1")).error().message(); }
+};
+
+TEST_F(StartAfterBackup, SucceedsAndCanBeRepeated) {
+  EXPECT_EQ(ErrorOfUp(), "");
+  instead_of_up_ = [] { return CommandResult(); };
+  EXPECT_EQ(ErrorOfUp(), "");
+}
+
+TEST_F(StartAfterBackup, LeavesAnOldContainerRunning) {
+  engine_.containers[0].state = "running";
+  EXPECT_THAT(ErrorOfUp(), HasSubstr("after its backup"));
+  EXPECT_EQ(Called("up"), 0U);
+}
+
+TEST_F(StartAfterBackup, FailsIfTheOldContainerRanAndStopped) {
+  engine_.containers[0].started_at = clock_.now;
+  EXPECT_THAT(ErrorOfUp(), HasSubstr("after its backup"));
+}
+
+TEST_F(StartAfterBackup, FailsIfTheOldContainerStartsWhileComposeRuns) {
+  instead_of_up_ = [this] {
+    engine_.containers[0].started_at = clock_.now;
+    ContainerDetail next = engine_.containers[0];
+    next.id = "c2";
+    next.image_id = "sha256:new";
+    return Printed("", engine_.Replace("c1", next, "running").ok() ? 0 : 1);
+  };
+  EXPECT_THAT(ErrorOfUp(), HasSubstr("after its backup"));
+  ASSERT_EQ(engine_.containers.size(), 1U);
+  EXPECT_EQ(engine_.containers[0].id, "c1");
+}
+
+TEST_F(StartAfterBackup, RefusesAPathAsTheName) {
+  EXPECT_EQ(Refused(UpAfter("../other")), v1::OPERATION_ERROR_CODE_POLICY_DENIED);
+}
+
 TEST_F(CopyVolume, WhatLiesInNoVolumeIsNamed) {
   v1::StartOperation order = CopyOrder();
   order.mutable_verb()->mutable_copy_volume()->set_path("/database");
