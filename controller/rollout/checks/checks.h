@@ -73,7 +73,7 @@ enum class Repeat {
   kNeverChanges,  // nothing that it reads can change during a rollout
   kOnce,          // deliberately; docs/internals/checks.md says why
   kEachStop,      // it runs again before each stop (gate/repeated_checks.h)
-  kAfterDelay,    // the same, but only after a pause or some minutes: it is slow (gate/recheck.h)
+  kAfterDelay,    // the same, but only when R1 is due: it is slow (gate/recheck.h)
   // The rollout itself changes what it reads, so a rule of the stop gate or of the agent takes its
   // place before each stop.
   kByStopGate,

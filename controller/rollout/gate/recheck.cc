@@ -166,8 +166,10 @@ void RequireRecheck(Engine& e) {
   ListAsNotChecked(e, "they may have been changed since they were compared");
 }
 
-void RequireRecheckIfLate(Engine& e) {
-  if (e.now() - e.r().started_at.value_or(e.now()) > kPreflightValidFor) RequireRecheck(e);
+void RequireRecheckIfDue(Engine& e) {
+  const bool is_upgrade = e.plan().ChangesVersion() && !e.plan().undo && !e.plan().request.repair;
+  if (is_upgrade || e.now() - e.r().started_at.value_or(e.now()) > kPreflightValidFor)
+    RequireRecheck(e);
 }
 
 bool NeedsRecheckAfterAll(Engine& e, const World& world) {

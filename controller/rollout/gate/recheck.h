@@ -10,8 +10,9 @@ namespace drover::rollout {
 
 // Lists R1 as not checked, so that the next gate runs it.
 void RequireRecheck(Engine& e);
-// The same, if the preflight checks are more than a few minutes old.
-void RequireRecheckIfLate(Engine& e);
+// The same, if the preflight checks are more than a few minutes old, and always in an upgrade,
+// which a node that has joined cannot take back.
+void RequireRecheckIfDue(Engine& e);
 
 // If R1 is due, adds what it needs to the observation for the gate, which then has `with_images`.
 // Otherwise it adds only what SnapshotStillExists reads.

@@ -189,7 +189,7 @@ void BeginRolling(Engine& e) {
   const bool asks = AsksAtStart(e.plan());
   if (asks && PausesIfAsked(e)) return;
   e.r().resume_phase = Phase::kRolling;
-  RequireRecheckIfLate(e);
+  RequireRecheckIfDue(e);
   if (!asks) return e.Enter(Phase::kRolling);
   Pause(e, "the cluster file requires approval before the first node stops" + WhatIsThere(e),
         PauseCause::kRule);

@@ -115,7 +115,7 @@ void FinishBatch(Engine& e, const std::vector<int>& batch) {
   if (complete) ++e.r().batch;
   TakeRetriesFirst(e);
   if (!EnsureGroup(e)) return;
-  if (!pause) return RequireRecheckIfLate(e);
+  if (!pause) return RequireRecheckIfDue(e);
   Pause(e, "the cluster file requires approval after " + NamesOf(e, batch), PauseCause::kRule);
 }
 

@@ -199,7 +199,7 @@ void AdvanceSnapshotting(Engine& e) {
   if (e.Busy(kOwnSlot)) return;
   const bool is_refresh = !e.r().snapshot.name.empty();
   if (e.r().snapshot_done) {
-    if (is_refresh) RequireRecheckIfLate(e);
+    if (is_refresh) RequireRecheckIfDue(e);
     return EnterAtBoundary(e, is_refresh ? Phase::kRolling : Phase::kPrefetching);
   }
   if (!e.r().cleanup.policies().empty() && !e.r().cleanup.policies_stopped()) {

@@ -50,6 +50,16 @@ TEST(RecheckTest, Issue32AChangeDuringALongPreparationStopsNothing) {
   EXPECT_EQ(h.most_down, 0U);
 }
 
+TEST(RecheckTest, AnUpgradeNoticesAChangeInItsFirstMinutes) {
+  Harness h;
+  h.Ask(Request::kStart);
+  h.Run([&h] { return h.Count("StopService os-2") > 0; });
+  AddKeystoreEntry(h);
+  h.Run();
+  EXPECT_THAT(h.rollout().reason, HasSubstr("opensearch.keystore was changed"));
+  EXPECT_EQ(h.Count("StopService os-1"), 0);
+}
+
 TEST(RecheckTest, AContainerThatCannotBeComparedIsNotStopped) {
   Harness h = PausedRoll();
   LastService(h).comparison.emplace().gaps = {"the dry run failed"};

@@ -118,6 +118,8 @@ TEST(RepeatedChecksTest, TheGateWaitsForEachOtherChange) {
        }},
       {"P19: ", [](Harness& h) { Node(h.world, "os-2").disk_used_percent = 88; }},
       {"has a transient value", [](Harness& h) {
+         // R1 would pause for it.
+         h.Run([&h] { return FindCheck(h.rollout().checks, "R1")->verdict == Verdict::kPass; });
          h.world.cluster.transient_settings = {{"cluster.routing.allocation.enable", "none"}};
        }}};
   for (const auto& [reason, change] : changes) {

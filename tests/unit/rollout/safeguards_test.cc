@@ -160,8 +160,10 @@ TEST(TrialTest, AnInconclusiveOrWaivedOneDoesNot) {
   h.override = Ending<TrialStart>(FailedWith("no room"));
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded);
-  EXPECT_THAT(h.rollout().checks.back().evidence,
-              ::testing::AllOf(HasSubstr("inconclusive"), HasSubstr("no room")));
+  EXPECT_THAT(h.rollout().checks,
+              ::testing::Contains(::testing::Field(
+                  &CheckResult::evidence,
+                  ::testing::AllOf(HasSubstr("inconclusive"), HasSubstr("no room")))));
 
   PlanRequest request = testing::UpgradeRequest();
   request.waivers = {{"T1", "known", "tester"}};
