@@ -133,6 +133,21 @@ void AddUndone(Engine& e, const World& world) {
   }
 }
 
+// Those that the plan promised.
+std::string DescribeMissingBackups(const Engine& e) {
+  if (!e.plan().StopsAll() || e.plan().undo || e.plan().request.repair || !NewImageRan(e.r()))
+    return "";
+  const UsableBackups backups = e.r().backups.ForRollback(e.r().members);
+  std::vector<int> nodes;
+  for (int i = 0; i < e.members(); ++i) {
+    if (!e.planned(i).cold_copy.empty() && backups.paths[static_cast<size_t>(i)].empty())
+      nodes.push_back(i);
+  }
+  if (nodes.empty()) return "";
+  return "no volume backup of " + NamesOf(e, nodes) +
+         " was taken, because the new image had already been started";
+}
+
 void AddBackupsInVolumes(Engine& e) {
   std::vector<std::string> names;
   for (int i = 0; i < e.members(); ++i) {
@@ -316,11 +331,13 @@ void ReportComparison(Engine& e, const World& world) {
   if (!world.cluster.security_upgrade.empty() && !e.plan().undo) {
     e.r().outcome.push_back("security: " + world.cluster.security_upgrade);
   }
+  const std::string missing_backups = DescribeMissingBackups(e);
+  if (!missing_backups.empty()) e.r().outcome.push_back(missing_backups);
   if (!e.plan().snapshot.empty()) {
     e.r().outcome.push_back(
         Routine(e, "snapshot: " + e.r().SnapshotName() + " in " + e.plan().SnapshotRepository()));
     ReportSnapshot(e, world);
-  } else if (!e.plan().undo) {
+  } else if (!e.plan().undo && missing_backups.empty()) {
     e.r().outcome.push_back(Routine(e, "backup: " + DescribeBackup(e.plan())));
   }
   ReportStack(e, world);

@@ -322,7 +322,8 @@ WayBack FindWayBack(const Rollout& rollout, const ClusterObservation* cluster, i
     if (way.tier != kNoTier) break;
     if (because.empty() || rollout.plan->mixed_versions) because = way.because;
   }
-  if (way.tier != kNoTier || because.empty()) way.because = because;
+  if (way.tier != kNoTier || because.empty() || rollout.plan->backup == Backup::kColdCopies)
+    way.because = because;
   return way;
 }
 

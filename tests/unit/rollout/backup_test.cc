@@ -133,6 +133,23 @@ TEST(BackupTest, TheWayBackFromColdCopiesAloneIsTierTwo) {
   EXPECT_THAT(fresh.because, HasSubstr("no finished snapshot"));
 }
 
+TEST(BackupTest, AnUpgradeByHandDuringThePreparationLeavesNoBackupAndSaysSo) {
+  Harness h(Planned(FullStop()));
+  h.Ask(Request::kStart);
+  h.Run([&h] { return h.rollout().phase == Phase::kRolling; });
+  for (const PlannedMember& node : h.rollout().plan->members) {
+    Harness::Member& member = h.members.at(node.name);
+    member.running_version = member.opened = testing::kNew;
+    member.file_image = member.container->image = node.to_image;
+    member.container->image_id = h.pulled_id;
+  }
+  h.Run();
+  ASSERT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_THAT(h.rollout().outcome, ::testing::Contains(HasSubstr("no volume backup of os-")));
+  EXPECT_THAT(h.rollout().outcome, ::testing::Each(Not(HasSubstr("backups of every node"))));
+  EXPECT_THAT(h.rollout().rollback, HasSubstr("there is no volume backup of os-"));
+}
+
 TEST(BackupTest, AFullStopWithARepositoryHasBoth) {
   const Plan plan = Planned(FullStop(), HealthySpec());
   EXPECT_EQ(plan.backup, Backup::kSnapshot);
