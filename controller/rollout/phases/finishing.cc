@@ -306,7 +306,8 @@ bool FailsForUnmetGoals(Engine& e, const UnmetGoals& unmet) {
                                       : "every node is done, but " + unmet.companions;
   } else if (!unmet.other_image.empty()) {
     reason = "not every node runs the planned image: " + unmet.nodes +
-             "; to install it: " + HowToInstall(e, unmet.other_image.front());
+             ". If that is intended, keep it; to install the planned image: " +
+             HowToInstall(e, unmet.other_image.front());
   } else {
     reason = (plan.ChangesVersion() ? "the change to " + plan.Target() + " is incomplete"
                                     : std::string("not every node was restarted")) +

@@ -79,6 +79,7 @@ TEST(GoalsTest, AnotherBuildOnANodeThatIsDoneFailsTheRollout) {
     StartByHand(h, "os-2", image);
     EXPECT_EQ(Continue(h), Phase::kFailed);
     EXPECT_THAT(h.rollout().reason, HasSubstr("os-2 runs "));
+    EXPECT_THAT(h.rollout().reason, HasSubstr("If that is intended, keep it"));
     EXPECT_THAT(h.rollout().reason, HasSubstr("drover restart search-prod --members os-2 --image"));
   }
 }
