@@ -111,6 +111,9 @@ void AddUndone(Engine& e, const World& world) {
   if (const uint64_t lost = e.r().backups.operations_lost().value_or(0); lost > 0) {
     e.r().outcome.push_back("operations that were not restored, as counted at the stop: " +
                             std::to_string(lost));
+  } else if (is_uncounted && undo.operations && !undo.start_uuid.empty() && !e.plan().Reverts()) {
+    e.r().outcome.emplace_back(
+        "the operations could not be counted at the stop, so the loss may be larger");
   }
   if (e.r().inventory && e.plan().StopsAll()) {
     const SectionChanges indexes =

@@ -183,6 +183,19 @@ TEST(LossTest, TheOutcomeNamesAnIndexThatWasCreatedAfterThePlan) {
   EXPECT_THAT(h.rollout().outcome, ::testing::Contains("not kept: index late"));
 }
 
+TEST(LossTest, TheOutcomeSaysIfTheFinalCountIsMissing) {
+  Harness undone = FullStop();
+  undone.Run();
+  for (IndexView& index : undone.world.cluster.indices) index.operations = 107;
+  Harness h = Back(undone, *UndoOf(undone));
+  h.Ask(Request::kStart);
+  h.Run([&h] { return h.rollout().phase == Phase::kRolling; });
+  for (IndexView& index : h.world.cluster.indices) index.operations.reset();
+  h.Run();
+  EXPECT_THAT(h.rollout().outcome,
+              ::testing::Contains(HasSubstr("could not be counted at the stop")));
+}
+
 TEST(LossTest, WhatClientsChangedBeforeTheStopIsNoLoss) {
   Harness undone = FullStop();
   undone.Run([&] { return undone.rollout().inventory != nullptr; });
