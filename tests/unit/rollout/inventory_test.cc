@@ -84,6 +84,20 @@ TEST(InventoryTest, AnIndexThatAClientDeletedIsNotMissing) {
                                   Not(HasSubstr("missing")), Not(HasSubstr("revert"))));
 }
 
+TEST(InventoryTest, ARestoreDoesNotMissAnIndexThatWasDeletedBeforeTheSnapshot) {
+  Harness upgrade = InUse();
+  upgrade.world.cluster.indices.pop_back();
+  upgrade.world.contents.deleted_indices["archive"] = upgrade.now();
+  upgrade.world.way_back = SnapshotView();
+  upgrade.world.way_back->state = "SUCCESS";
+  upgrade.world.way_back->indices = {"logs"};
+  upgrade.Run();
+  Harness rollback = Back(upgrade, *UndoOf(upgrade, 3));
+  rollback.Ask(Request::kStart);
+  EXPECT_THAT(OutcomeOf(rollback), Not(HasSubstr("archive")));
+  EXPECT_EQ(rollback.rollout().phase, Phase::kRolledBack);
+}
+
 TEST(InventoryTest, TheDocumentsOfADeletedIndexAreNotCompared) {
   Harness h = InUse();
   h.world.cluster.indices.erase(h.world.cluster.indices.begin());
