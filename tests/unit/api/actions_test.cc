@@ -47,7 +47,7 @@ TEST(ActionsTest, AFailedMemberIsTriedAgainOrLeft) {
   EXPECT_THAT(
       Commands(Failed()),
       ElementsAre("drover rollout resume 7f3c9a1e   # tries os-2 again, after your fix; it "
-                  "fails again unless the cause is fixed",
+                  "may fail again unless the cause is fixed",
                   "drover rollout resume 7f3c9a1e --skip os-2   # continues without os-2; "
                   "it leaves os-2 as it is, and ends the rollout as FAILED",
                   "drover rollout abort 7f3c9a1e   # starts stopped nodes, then aborts; it "
