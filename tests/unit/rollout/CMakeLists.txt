@@ -16,7 +16,7 @@ drover_test(drover_rollout_test unit
     evidence_test.cc interrupting_test.cc membership_test.cc node_state_test.cc
     red_indexes_test.cc repair_advice_test.cc repair_test.cc
     safeguards_test.cc snapshotting_test.cc wanted_image_test.cc snapshot_inventory_test.cc
-    node_return_test.cc repeated_checks_test.cc goals_test.cc serving_test.cc
+    node_return_test.cc repeated_checks_test.cc goals_test.cc serving_test.cc trial_verdict_test.cc
   DEPENDS drover_world_builder drover_index_calls drover_rollout drover_base)
 
 # Apart from the others, so that a mutation of route.cc needs only this one built.
