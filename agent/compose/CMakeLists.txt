@@ -58,6 +58,7 @@ drover_room(drover_compose
     operations/volume_preview.cc
     rehearsal/node_copy.cc
     rehearsal/rehearsals.cc
+    rehearsal/settings_file.cc
     trial/trial_access.cc
     trial/trial_container.cc
     trial/trial_memory.cc

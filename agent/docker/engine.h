@@ -157,6 +157,8 @@ struct NewContainer {
   std::vector<ContainerLimit> ulimits;
   std::vector<std::string> extra_hosts, dns;
   uint64_t memory_bytes = 0;  // 0: no limit
+  std::string hostname;       // empty: the Engine chooses one
+  std::vector<InlineFile> files;
 };
 
 // A process of a running container.

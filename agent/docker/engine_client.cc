@@ -223,7 +223,7 @@ class EngineClient final : public Engine {
   StatusOr<std::string> CreateContainer(const NewContainer& container) override {
     DROVER_ASSIGN_OR_RETURN(const ImageReference checked, ParseReferenceOrId(container.image));
     (void)checked;
-    return PostContainer(&api_, container.name, NewContainerJson(container));
+    return CreateConnected(&api_, container.name, NewContainerJson(container), container.files);
   }
 
   StatusOr<std::string> ReadDefinition(const std::string& id) override {

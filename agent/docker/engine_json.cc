@@ -384,6 +384,7 @@ std::string NewContainerJson(const NewContainer& container) {
                {"Labels", container.labels},
                {"HostConfig", host}};
   if (!container.user.empty()) body["User"] = container.user;
+  if (!container.hostname.empty()) body["Hostname"] = container.hostname;
   return body.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 

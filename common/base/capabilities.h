@@ -27,13 +27,24 @@ inline constexpr char kNodeReturn[] = "node-return";
 inline constexpr char kMoveData[] = "move-data";
 // Rehearses on a copy of a node's data, and with its present image.
 inline constexpr char kRehearsalCopy[] = "rehearsal-copy";
+// Starts a rehearsal's node without a network, and puts settings into its configuration file.
+inline constexpr char kIsolatedRehearsal[] = "isolated-rehearsal";
 // RestoreVolume and SetAsideVolume find the data of a service without a container.
 inline constexpr char kConfiguredVolumes[] = "configured-volumes";
 
-inline constexpr const char* kAll[] = {kMoveData,        kGuardedRecreate, kContainerComparison,
-                                       kRetainedRestore, kTunnels,         kLocalImages,
-                                       kHooks,           kStartChecks,     kLinkedBackups,
-                                       kNodeReturn,      kRehearsalCopy,   kConfiguredVolumes};
+inline constexpr const char* kAll[] = {kMoveData,
+                                       kGuardedRecreate,
+                                       kContainerComparison,
+                                       kRetainedRestore,
+                                       kTunnels,
+                                       kLocalImages,
+                                       kHooks,
+                                       kStartChecks,
+                                       kLinkedBackups,
+                                       kNodeReturn,
+                                       kRehearsalCopy,
+                                       kConfiguredVolumes,
+                                       kIsolatedRehearsal};
 
 }  // namespace drover::capability
 

@@ -36,6 +36,10 @@ struct RehearsalOrder {
   std::optional<RehearsalCopy> copy = std::nullopt;
   bool current = false;  // it runs the member's image
   uint32_t round = 0;    // a higher one replaces the container, and keeps the copy
+  // These need capability::kIsolatedRehearsal.
+  bool no_network = false;
+  std::vector<std::string> settings_files = {};  // paths in the container
+  std::map<std::string, std::string> settings = {};
 };
 
 struct RehearsalView {

@@ -5,6 +5,7 @@ drover_room(drover_messages SOURCES messages.cc DEPENDS drover_rpc drover_contro
 drover_room(drover_index_calls
   SOURCES
     rehearsal/generated_searches.cc
+    rehearsal/live_cluster.cc
     rehearsal/rehearsal.cc
     rehearsal/rehearsal_node.cc
     rehearsal/search_results.cc
@@ -33,6 +34,7 @@ drover_room(drover_jobs
     discovery/node_endpoints.cc
     discovery/node_groups.cc
     rehearsal/comparison.cc
+    rehearsal/confirmed_node.cc
     rehearsal/rehearsal_host.cc
     rehearsal/rehearsal_indexes.cc
     rehearsal/rehearsal_run.cc

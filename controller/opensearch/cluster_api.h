@@ -13,6 +13,7 @@
 #include "common/base/time.h"
 #include "controller/model/cluster_spec.h"
 #include "controller/model/observation.h"
+#include "controller/opensearch/http/transport.h"
 #include "controller/rollout/planning/inventory.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
@@ -84,6 +85,12 @@ class ClusterApi {
   // copy.
   virtual StatusOr<rollout::ClusterObservation> ObserveState(bool /*shards*/) {
     return ObserveForGate();
+  }
+
+  // The answer to a request that changes nothing. OpenSearch's refusal is an answer, except for 401
+  // and 403.
+  virtual StatusOr<WireAnswer> Read(const WireRequest& /*request*/) {
+    return Unimplemented("this client cannot send other requests");
   }
 
   // Whether it has no index of its users, if that can be seen. Cheap in a large cluster too.

@@ -93,6 +93,11 @@ class RestClusterApi final : public ClusterApi {
   StatusOr<rollout::ClusterObservation> ObserveState(bool shards) override {
     return ObserveClusterState(client_, shards);
   }
+  StatusOr<WireAnswer> Read(const WireRequest& request) override {
+    DROVER_ASSIGN_OR_RETURN(RestAnswer answer, client_.Call({request.method, request.path,
+                                                             request.body, request.timeout}));
+    return WireAnswer{answer.status, std::move(answer.body)};
+  }
   std::optional<bool> IsEmpty() override { return ObserveWhetherEmpty(client_); }
   StatusOr<std::string> WriteBlocks() override { return ObserveWriteBlocks(client_); }
   StatusOr<std::map<std::string, std::string>> Rejections() override {

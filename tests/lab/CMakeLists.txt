@@ -56,6 +56,7 @@ drover_lab_script(lab_rehearsal lab rehearsal_test.py ${PROJECT_BINARY_DIR}/bin 
 foreach(name OneNode Published)
   drover_lab_script(lab_rehearsal_${name} lab-all rehearsal_test.py ${PROJECT_BINARY_DIR}/bin Long${name}Test)
 endforeach()
+drover_lab_script(lab_rehearsal_isolation lab-all rehearsal_isolation_test.py ${PROJECT_BINARY_DIR}/bin)
 # More than thirty rehearsals, each with two boots.
 set_tests_properties(lab_rehearsal_OneNode PROPERTIES TIMEOUT 3600)
 foreach(name Access Files)

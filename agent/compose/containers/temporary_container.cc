@@ -85,12 +85,12 @@ std::vector<std::string> ReadMessages(Engine* engine, const ContainerDetail& con
   return ShowableMessages(container, *log, count);
 }
 
-Status RemoveLabelled(Engine* engine, const std::string& label, const std::string& except) {
+Status RemoveLabelled(Engine* engine, const std::string& label) {
   DROVER_ASSIGN_OR_RETURN(const auto containers, engine->ListContainers({label}));
   for (const ContainerSummary& container : containers) {
     // A proxy in front of the Engine may drop the filter.
     const auto own = container.labels.find(label.substr(0, label.find('=')));
-    if (own == container.labels.end() || (!except.empty() && own->second == except)) continue;
+    if (own == container.labels.end()) continue;
     if (label != own->first && label != own->first + "=" + own->second) continue;
     DROVER_RETURN_IF_ERROR(engine->RemoveContainer(container.id));
     LogInfo("compose", "removed the container " + container.name);

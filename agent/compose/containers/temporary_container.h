@@ -29,9 +29,8 @@ std::vector<std::string> ShowableMessages(const ContainerDetail& container,
 std::vector<std::string> ReadMessages(Engine* engine, const ContainerDetail& container,
                                       size_t count);
 
-// Removes the containers with `label` ("name" or "name=value"), except those where its value is
-// `except`.
-Status RemoveLabelled(Engine* engine, const std::string& label, const std::string& except = "");
+// Removes the containers with `label` ("name" or "name=value").
+Status RemoveLabelled(Engine* engine, const std::string& label);
 
 // Its address in one of its networks; empty if it has none.
 std::string AddressOf(const ContainerDetail& container);

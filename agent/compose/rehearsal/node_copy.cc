@@ -8,6 +8,7 @@
 
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/inspection/host_reporter.h"
+#include "agent/compose/rehearsal/settings_file.h"
 #include "agent/compose/trial/trial_container.h"
 #include "agent/policy/policy.h"
 #include "agent/volumes/backup_cost.h"
@@ -115,7 +116,8 @@ Status NodeCopy::CopyData(const ContainerDetail& node, const StopRequest& stop,
 }
 
 StatusOr<std::string> NodeCopy::Start(const std::string& name, const v1::StartRehearsal& start,
-                                      ContainerPreview definition, Isolation isolation) const {
+                                      const std::string& member, ContainerPreview definition,
+                                      Isolation isolation) const {
   constexpr uint32_t kLowCpuShares = 128;  // of 1024
   constexpr uint32_t kLowIoWeight = 10;    // of 500
   TrialData empty{{order_.data_paths().begin(), order_.data_paths().end()}};
@@ -140,9 +142,18 @@ StatusOr<std::string> NodeCopy::Start(const std::string& name, const v1::StartRe
   TrialContainer trial{
       name,   start.service(),     directory_ + "/mounts", empty, order_.java_options_variable(),
       memory, std::move(isolation)};
-  for (std::vector<std::string> omitted;; trial.isolation.io_weight = 0) {
+  const auto create = [&](const ReplacedFiles& replaced) {
+    ContainerPreview edited = definition;
+    TrialContainer container = trial;
+    replaced.RemoveFrom(edited.mounts);
+    std::ranges::copy(replaced.mounts, std::back_inserter(container.isolation.mounts));
+    std::ranges::copy(replaced.files, std::back_inserter(edited.files));
+    std::vector<std::string> omitted;
+    return CreateTrialContainer(engine_, edited, std::move(container), &omitted);
+  };
+  for (;; trial.isolation.io_weight = 0) {
     DROVER_ASSIGN_OR_RETURN(std::string id,
-                            CreateTrialContainer(engine_, definition, trial, &omitted));
+                            CreateWithSettings(engine_, start, member, directory_, create));
     Status started = engine_->StartContainer(id);
     if (started.ok()) return id;
     // Some kernels have no I/O weights, and only the start shows that.

@@ -23,9 +23,11 @@ class NodeCopy {
   Status CopyData(const ContainerDetail& node, const StopRequest& stop, uint64_t* full_copy_bytes);
 
   // Starts a container on that data, and returns its ID. `isolation` has its image and labels.
+  // `member` is the ID of the live container.
   [[nodiscard]] StatusOr<std::string> Start(const std::string& name,
                                             const v1::StartRehearsal& start,
-                                            ContainerPreview definition, Isolation isolation) const;
+                                            const std::string& member, ContainerPreview definition,
+                                            Isolation isolation) const;
 
   // RESOURCE_EXHAUSTED once a disk is too full to go on.
   [[nodiscard]] Status CheckDisks() const;

@@ -9,6 +9,7 @@
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/rehearsal/node_copy.h"
+#include "agent/compose/rehearsal/settings_file.h"
 #include "agent/docker/image_store.h"
 #include "common/base/log.h"
 #include "common/health/node_log.h"
@@ -35,6 +36,12 @@ Status NotKnown(const std::string& id) {
                        "idle for too long");
 }
 
+// What the Security plugin logs for each of the agent's requests if it expects TLS.
+bool ReportsPlainHttp(const std::string& line) {
+  static const RE2 words("NotSslRecordException|speaks http plaintext");
+  return RE2::PartialMatch(line, words);
+}
+
 Status CheckCall(const v1::CallRehearsal& call) {
   static const RE2 methods("GET|HEAD|POST|PUT|DELETE");
   const auto is_odd = [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; };
@@ -54,9 +61,8 @@ struct Rehearsals::Present {
   SteadyTime lease_ends;
   bool kept = false;
   std::string progress = "is being prepared";
-  Status error;           // why there is no container
-  std::string container;  // its id, once it was started
-  std::string address;
+  Status error;                          // why there is no container
+  std::string container;                 // its id, once it was started
   std::shared_ptr<const NodeCopy> copy;  // once it is complete
   uint64_t full_copy_bytes = 0;
   std::mutex calling;
@@ -120,21 +126,17 @@ Status Rehearsals::CheckOrder(const std::string& id, const v1::StartRehearsal& o
 
 StatusOr<v1::Rehearsal> Rehearsals::Start(const std::string& id, const v1::StartRehearsal& order) {
   DROVER_RETURN_IF_ERROR(CheckOrder(id, order));
-  // From the host, the container's address leads nowhere, or to something else.
-  if (!order.has_copy() && parts_.engine->Info().value_or(EngineInfo()).rootless) {
-    return FailedPrecondition(
-        "This host's Engine is rootless, so the agent cannot reach a rehearsal container; rehearse "
-        "on another host");
-  }
   {
     const std::lock_guard turn(turn_);
     std::shared_ptr<Present> before;
+    SteadyTime lease_ends;
     {
       const std::lock_guard lock(mutex_);
       before = present_;
+      if (before != nullptr) lease_ends = before->lease_ends;
     }
     if (before != nullptr && before->id != id && !before->kept) {
-      const auto left = std::chrono::duration_cast<Millis>(before->lease_ends - parts_.now());
+      const auto left = std::chrono::duration_cast<Millis>(lease_ends - parts_.now());
       return FailedPrecondition("The rehearsal " + before->id +
                                 " is running on this host; try again when it finishes. If it was "
                                 "abandoned, it is removed within " +
@@ -148,7 +150,7 @@ StatusOr<v1::Rehearsal> Rehearsals::Start(const std::string& id, const v1::Start
         before->stop.canceled = true;
         if (before->worker.joinable()) before->worker.join();
         DROVER_RETURN_IF_ERROR(before->error);
-        DROVER_RETURN_IF_ERROR(RemoveLabelled(parts_.engine, kRehearsalLabel));
+        DROVER_RETURN_IF_ERROR(RemoveContainers(""));
       }
       DROVER_ASSIGN_OR_RETURN(ContainerDetail member,
                               parts_.member(order.project(), order.service()));
@@ -173,24 +175,24 @@ NewContainer MadeAfter(const ContainerDetail& member, const std::string& id,
   made.name = kRehearsalPrefix + id;
   made.image = order.image();
   made.user = member.user;
-  made.labels = {{kRehearsalLabel, id}};
   made.memory_bytes = order.memory_bytes();
   made.ulimits = member.ulimits;
-  made.extra_hosts = member.extra_hosts;
-  made.dns = member.dns;
-  // In the host's own network it would be a port of the host.
-  const std::string& mode = member.network_mode;
-  const bool is_shared = mode == "host" || mode == "none" || mode.starts_with("container:");
-  made.network = mode.empty() || is_shared ? "bridge" : mode;
+  if (order.no_network()) {
+    made.network = "none";
+    made.hostname = "localhost";  // no other name resolves
+  } else {
+    made.extra_hosts = member.extra_hosts;
+    made.dns = member.dns;
+    // In the host's own network it would be a port of the host.
+    const std::string& mode = member.network_mode;
+    const bool is_shared = mode == "host" || mode == "none" || mode.starts_with("container:");
+    made.network = mode.empty() || is_shared ? "bridge" : mode;
+  }
   std::map<std::string, std::string> environment;
   for (const std::string& entry : member.environment) {
     const std::string name = entry.substr(0, entry.find('='));
-    for (const std::string& wanted : order.inherited_environment()) {
-      const bool fits = wanted.ends_with('*')
-                            ? name.starts_with(wanted.substr(0, wanted.size() - 1))
-                            : name == wanted;
-      if (fits && name.size() < entry.size()) environment[name] = entry.substr(name.size() + 1);
-    }
+    if (IsInherited(order, name) && name.size() < entry.size())
+      environment[name] = entry.substr(name.size() + 1);
   }
   for (const auto& [name, value] : order.environment()) environment[name] = value;
   for (const auto& [name, value] : environment) made.environment.push_back(name + "=" + value);
@@ -207,9 +209,18 @@ NewContainer MadeAfter(const ContainerDetail& member, const std::string& id,
 
 StatusOr<std::string> Rehearsals::StartEmpty(Present& present, const ContainerDetail& member,
                                              const std::string& image) {
-  NewContainer made = MadeAfter(member, present.id, present.order);
-  made.image = image;
-  DROVER_ASSIGN_OR_RETURN(const std::string id, parts_.engine->CreateContainer(made));
+  const auto create = [&](const ReplacedFiles& replaced) {
+    NewContainer made = MadeAfter(member, present.id, present.order);
+    made.image = image;
+    made.labels = Labels(present.id);
+    made.files = replaced.files;
+    replaced.RemoveFrom(made.mounts);
+    std::ranges::copy(replaced.mounts, std::back_inserter(made.mounts));
+    return parts_.engine->CreateContainer(made);
+  };
+  DROVER_ASSIGN_OR_RETURN(
+      const std::string id,
+      CreateWithSettings(parts_.engine, present.order, member.id, parts_.directory, create));
   if (present.stop.canceled) return Aborted("The rehearsal was canceled");
   DROVER_RETURN_IF_ERROR(parts_.engine->StartContainer(id));
   return id;
@@ -230,8 +241,9 @@ StatusOr<std::string> Rehearsals::StartOnCopy(Present& present, const ContainerD
     DROVER_RETURN_IF_ERROR(copied);
     present.copy = copy;
   }
-  return present.copy->Start(kRehearsalPrefix + present.id, present.order, std::move(definition),
-                             {.image = local.id, .labels = {{kRehearsalLabel, present.id}}});
+  return present.copy->Start(kRehearsalPrefix + present.id, present.order, member.id,
+                             std::move(definition),
+                             {.image = local.id, .labels = Labels(present.id)});
 }
 
 Status Rehearsals::Make(Present& present, const ContainerDetail& member) {
@@ -246,10 +258,8 @@ Status Rehearsals::Make(Present& present, const ContainerDetail& member) {
   DROVER_ASSIGN_OR_RETURN(const std::string id, order.has_copy()
                                                     ? StartOnCopy(present, member, image)
                                                     : StartEmpty(present, member, image));
-  DROVER_ASSIGN_OR_RETURN(const ContainerDetail detail, parts_.engine->InspectContainer(id));
   const std::lock_guard lock(mutex_);
   present.container = id;
-  present.address = AddressOf(detail);
   return OkStatus();
 }
 
@@ -297,6 +307,13 @@ StatusOr<v1::Rehearsal> Rehearsals::Look(const std::string& id) {
   const auto log =
       ReadRawLog(parts_.engine, *detail, Time{}, steady_clock::now() + kRehearsalLogTimeout)
           .value_or(std::vector<std::string>());
+  if (std::ranges::any_of(log, ReportsPlainHttp)) {
+    view.set_state(v1::REHEARSAL_STATE_ENDED);
+    *view.mutable_error() = ToOperationError(FailedPrecondition(
+        "The node of " + detail->image +
+        " keeps TLS on, whatever its variables and opensearch.yml say, so it cannot be rehearsed"));
+    return view;
+  }
   // A plugin's thread can keep the process alive.
   const bool hangs = health::HasFatalError(log) && !health::RootCause(log).empty();
   if (detail->state == "running" && !hangs) return view;
@@ -325,37 +342,21 @@ StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
   DROVER_RETURN_IF_ERROR(CheckCall(call));
   DROVER_RETURN_IF_ERROR(parts_.policy->Current()->AllowsVerb("Rehearse"));
   DROVER_ASSIGN_OR_RETURN(const std::shared_ptr<Present> present, Find(id));
-  ContainerCall request;
   std::string container;
   {
     const std::lock_guard lock(mutex_);
-    request.address = present->address;
     container = present->container;
   }
   if (container.empty()) return Unavailable("The rehearsal container is not running yet");
-  // By its label, now: an address goes to another container once this one is gone.
   const StatusOr<ContainerDetail> detail = parts_.engine->InspectContainer(container);
   if (detail.status().code() == StatusCode::kNotFound) return NotKnown(id);
   if (!detail.ok()) return detail.status();
-  const auto label = detail->labels.find(kRehearsalLabel);
-  if (label == detail->labels.end() || label->second != id) return NotKnown(id);
-  const bool is_within = present->order.has_copy();
-  if (is_within) {
-    request.address = "127.0.0.1";
-    if (detail->state != "running") return Unavailable("The rehearsal container has stopped");
-  } else if (detail->state != "running" || AddressOf(*detail) != request.address ||
-             request.address.empty()) {
-    return Unavailable("The rehearsal container has no address in a Docker network");
-  }
-  request.port = static_cast<uint16_t>(present->order.port());
-  request.method = call.method();
-  request.target = call.path();
-  request.json = call.body();
+  if (detail->state != "running") return Unavailable("The rehearsal container has stopped");
+  const ContainerCall request{"127.0.0.1", static_cast<uint16_t>(present->order.port()),
+                              call.method(), call.path(), call.body()};
   const Millis timeout = std::clamp(ToMillis(call.timeout()), Millis(100), kLongestCall);
   const CallLimits limits{steady_clock::now() + timeout, &present->stop.canceled};
-  DROVER_ASSIGN_OR_RETURN(HttpAnswer got, is_within
-                                              ? CallWithin(*present, container, request, limits)
-                                              : parts_.call(request, limits, kMaxAnswer));
+  DROVER_ASSIGN_OR_RETURN(HttpAnswer got, CallWithin(*present, container, request, limits));
   v1::RehearsalAnswer answer;
   answer.set_status(static_cast<uint32_t>(got.status_code));
   answer.set_body(std::move(got.body));
@@ -373,9 +374,26 @@ Status Rehearsals::Remove(const std::shared_ptr<Present>& present) {
   return Sweep("");
 }
 
+std::map<std::string, std::string> Rehearsals::Labels(const std::string& id) const {
+  return {{kRehearsalLabel, id}, {kRehearsalOwnerLabel, parts_.directory}};
+}
+
+Status Rehearsals::RemoveContainers(const std::string& but) {
+  DROVER_ASSIGN_OR_RETURN(auto containers, parts_.engine->ListContainers({kRehearsalLabel}));
+  for (ContainerSummary& container : containers) {
+    const std::string& id = container.labels[kRehearsalLabel];
+    // Earlier releases named no owner.
+    const std::string& owner = container.labels[kRehearsalOwnerLabel];
+    if (id.empty() || id == but || (!owner.empty() && owner != parts_.directory)) continue;
+    DROVER_RETURN_IF_ERROR(parts_.engine->RemoveContainer(container.id));
+    LogInfo(kRoom, "removed the container " + container.name);
+  }
+  return OkStatus();
+}
+
 Status Rehearsals::Sweep(const std::string& but) {
   swept_ = false;
-  DROVER_RETURN_IF_ERROR(RemoveLabelled(parts_.engine, kRehearsalLabel, but));
+  DROVER_RETURN_IF_ERROR(RemoveContainers(but));
   if (but.empty()) DROVER_RETURN_IF_ERROR(RemoveNodeCopy(parts_.directory));
   swept_ = true;
   return OkStatus();
@@ -397,14 +415,16 @@ void Rehearsals::Tend() {
   const std::lock_guard turn(turn_);
   std::shared_ptr<Present> present;
   std::shared_ptr<const NodeCopy> copy;
+  bool is_abandoned = false;
   {
     const std::lock_guard lock(mutex_);
     present = present_;
+    is_abandoned = present != nullptr && !present->kept && parts_.now() >= present->lease_ends;
     if (present != nullptr && present->error.ok() && !present->container.empty())
       copy = present->copy;
   }
   Status done = OkStatus();
-  if (present != nullptr && !present->kept && parts_.now() >= present->lease_ends) {
+  if (is_abandoned) {
     LogWarning(kRoom,
                "the rehearsal " + present->id + " was idle for too long: removing its container");
     done = Remove(present);

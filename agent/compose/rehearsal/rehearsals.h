@@ -4,6 +4,7 @@
 #define DROVER_AGENT_COMPOSE_REHEARSAL_REHEARSALS_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -20,9 +21,11 @@ namespace drover::agent {
 
 // Of every container that is one; its value is the rehearsal's id.
 inline constexpr char kRehearsalLabel[] = "drover.rehearsal";
+// Its value is the directory of the agent that made the container. An Engine can have several.
+inline constexpr char kRehearsalOwnerLabel[] = "drover.rehearsal.owner";
 
-// One at a time a host. Thread safe; the Engine is asked from the callers' threads and from the one
-// thread that prepares the container.
+// One at a time an agent. Thread safe; the Engine is asked from the callers' threads and from the
+// one thread that prepares the container.
 class Rehearsals {
  public:
   struct Parts {
@@ -34,14 +37,12 @@ class Rehearsals {
     std::function<Status(const std::string& image, const HostVerbs::Progress& progress,
                          const StopRequest& stop)>
         pull;
-    std::function<StatusOr<HttpAnswer>(const ContainerCall&, const CallLimits&, size_t)> call =
-        CallContainer;
     // For a copy: of the container that is there if the order says `current`, else of the next one.
     std::function<StatusOr<ContainerPreview>(const v1::StartRehearsal& order,
                                              const ContainerDetail& member,
                                              const std::string& image_id, const StopRequest& stop)>
         define;
-    std::string directory;  // for a copy
+    std::string directory;  // for a copy, and for files of settings
     std::function<SteadyTime()> now = std::chrono::steady_clock::now;
   };
 
@@ -80,9 +81,10 @@ class Rehearsals {
   StatusOr<std::shared_ptr<Present>> Find(const std::string& id);
   // Stops what prepares it and removes it.
   Status Remove(const std::shared_ptr<Present>& present);
-  // Removes every container with the label but that of the rehearsal `but`; empty: each, and the
-  // copy.
+  // Removes this agent's containers but that of the rehearsal `but`; empty: each, and the copy.
   Status Sweep(const std::string& but);
+  Status RemoveContainers(const std::string& but);
+  std::map<std::string, std::string> Labels(const std::string& id) const;
 
   const Parts parts_;
   // Held while one begins or ends.

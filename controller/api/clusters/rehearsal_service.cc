@@ -11,6 +11,7 @@
 #include "controller/api/snapshots/snapshots.h"
 #include "controller/driver/await_agent.h"
 #include "controller/jobs/messages.h"
+#include "controller/jobs/rehearsal/live_cluster.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
@@ -206,7 +207,7 @@ RehearsalService::Made RehearsalService::Plan(const Caller& caller,
                                               const std::shared_ptr<Stream>& stream) {
   const std::string id = crypto::RandomHex(4);
   DROVER_ASSIGN_OR_RETURN(std::vector<jobs::Search> searches, GivenSearches(request));
-  DROVER_ASSIGN_OR_RETURN(const auto wanted, WantedBy(caller, request, searches));
+  DROVER_ASSIGN_OR_RETURN(auto wanted, WantedBy(caller, request, searches));
   const auto refuse = [&](const Status& status, const std::string& host) {
     lock.reset();  // who is told may ask again at once
     stream->Stop(jobs::RehearsalRefusal(status, host));
@@ -217,7 +218,9 @@ RehearsalService::Made RehearsalService::Plan(const Caller& caller,
   if (!at.ok()) return at.status();
   if (!at->on_copy && at->snapshot.name.empty())
     return SnapshotFirst(caller, request, lock, stream);
-  auto planned = at->on_copy ? rollout::PlanRehearsalOnCopy(wanted, at->spec, at->world)
+  DROVER_ASSIGN_OR_RETURN(const auto api, parts_.cluster_api(at->spec));
+  wanted.config_directories = jobs::ReadConfigDirectories(*api);
+  auto planned = at->on_copy ? rollout::PlanRehearsalOnCopy(id, wanted, at->spec, at->world)
                              : rollout::PlanRehearsal(id, wanted, at->spec, at->snapshot,
                                                       at->repository, at->world);
   if (!planned.ok()) return refuse(planned.status(), request.host());
@@ -227,8 +230,7 @@ RehearsalService::Made RehearsalService::Plan(const Caller& caller,
   if (const Status allowed = AskHost(*parts_.agents, plan); !allowed.ok())
     return refuse(allowed, plan.host);
   // The copy then has less of the translog to replay.
-  if (const auto api = parts_.cluster_api(at->spec); api.ok() && plan.IsOnCopy())
-    (*api)->Flush().IgnoreError();
+  if (plan.IsOnCopy()) api->Flush().IgnoreError();
   rollout::Record begin = EventOf(
       "rehearsal.begin",
       caller.name + " rehearses " + plan.version + " for cluster " + plan.cluster + " on host " +
@@ -245,12 +247,11 @@ RehearsalService::Made RehearsalService::Plan(const Caller& caller,
                                        by, plan));
   };
   auto host = std::make_shared<jobs::RehearsalHost>(*parts_.rehearsal_hosts, plan.host, id);
-  auto node = parts_.rehearsal_node("the rehearsal's node on " + plan.host, host);
   const auto later = [&desk = desk_, weak = std::weak_ptr(stream)](Millis delay) {
     return PokeLater(desk, weak, delay);
   };
   return std::make_unique<jobs::RehearsalRun>(
-      std::move(host), std::move(node),
+      std::move(host), parts_.rehearsal_node,
       jobs::RehearsalRun::Order{.plan = plan,
                                 .keep = request.keep(),
                                 .ended = ended,

@@ -73,6 +73,9 @@ void Gateway::StartRehearsal(const std::string& host, const std::string& id,
   *start.mutable_lease() = ToDuration(order.lease);
   start.set_current(order.current);
   start.set_round(order.round);
+  start.set_no_network(order.no_network);
+  for (const std::string& path : order.settings_files) start.mutable_settings()->add_paths(path);
+  start.mutable_settings()->mutable_values()->insert(order.settings.begin(), order.settings.end());
   if (order.copy) {
     pb::RehearsalCopy& copy = *start.mutable_copy();
     for (const std::string& path : order.copy->data_paths) copy.add_data_paths(path);

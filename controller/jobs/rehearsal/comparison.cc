@@ -56,8 +56,7 @@ void Skip(pb::ComparedRequest& outcome, const std::string& why) {
 
 }  // namespace
 
-Comparison::Comparison(opensearch::Transport& node, const std::vector<Search>& given, Time now)
-    : node_(node), now_(now) {
+Comparison::Comparison(const std::vector<Search>& given, Time now) : now_(now) {
   for (const Search& search : given) entries_.push_back(EntryOf(search, pb::SEARCH_SOURCE_GIVEN));
 }
 
@@ -75,9 +74,9 @@ Status Comparison::AddIndex(const std::string& index, const std::string& name_on
   if ((index.starts_with('.') && !index.starts_with(".ds-")) || index.starts_with(kInsightsPrefix))
     return OkStatus();
   const std::string path = "/" + Escape(name_on_node);
-  DROVER_ASSIGN_OR_RETURN(const json described, Get(node_, path + "?flat_settings=true"));
+  DROVER_ASSIGN_OR_RETURN(const json described, Get(*node_, path + "?flat_settings=true"));
   const json& own = At(described, {name_on_node.c_str()});
-  DROVER_ASSIGN_OR_RETURN(const json found, Get(node_, path + "/_search?size=3"));
+  DROVER_ASSIGN_OR_RETURN(const json found, Get(*node_, path + "/_search?size=3"));
   const json& hits = At(found, {"hits", "hits"});
   if (own.is_null() || found.is_null())
     left_out_.push_back("The mappings or documents of " + index + " could not be read.");
@@ -116,10 +115,10 @@ Status Comparison::AddRecorded() {
   for (size_t from = 0; from < kMostRead && entries.size() < kMostRecorded; from += kPage) {
     DROVER_ASSIGN_OR_RETURN(
         const json page,
-        Get(node_, std::string("/") + kInsightsPrefix +
-                       "*/_search?expand_wildcards=open,hidden&_source=indices,source&"
-                       "sort=timestamp:desc&size=" +
-                       std::to_string(kPage) + "&from=" + std::to_string(from)));
+        Get(*node_, std::string("/") + kInsightsPrefix +
+                        "*/_search?expand_wildcards=open,hidden&_source=indices,source&"
+                        "sort=timestamp:desc&size=" +
+                        std::to_string(kPage) + "&from=" + std::to_string(from)));
     const json& hits = At(page, {"hits", "hits"});
     for (Search& search : RecordedSearches(hits)) {
       if (!seen.insert(search.target + " " + search.body).second) continue;
@@ -160,9 +159,9 @@ Status Comparison::CollectSearches() {
 StatusOr<std::string> Comparison::SegmentsOf(const std::string& target) {
   DROVER_ASSIGN_OR_RETURN(
       const json stats,
-      Get(node_, "/" + (target.empty() ? "_all" : target.substr(0, target.find('/'))) +
-                     "/_stats/docs,segments?filter_path=_all.primaries.docs.count,"
-                     "_all.primaries.docs.deleted,_all.primaries.segments.count"));
+      Get(*node_, "/" + (target.empty() ? "_all" : target.substr(0, target.find('/'))) +
+                      "/_stats/docs,segments?filter_path=_all.primaries.docs.count,"
+                      "_all.primaries.docs.deleted,_all.primaries.segments.count"));
   return opensearch::Dump(stats);
 }
 
@@ -181,7 +180,7 @@ Status Comparison::RecordOne(Entry& entry) {
   }
   for (const bool is_first : {true, false}) {
     StatusOr<WireAnswer> answer =
-        node_.Send({"POST", RequestPath(search), search.body, kCurrentTimeout});
+        node_->Send({"POST", RequestPath(search), search.body, kCurrentTimeout});
     if (IsOfRequest(answer.status()))
       return skip("it " + RequestFault(answer.status(), kCurrentTimeout));
     if (!answer.ok()) return answer.status();
@@ -220,7 +219,7 @@ Status Comparison::CompareOne(Entry& entry) {
   const auto differs = std::bind_front(end, pb::COMPARISON_RESULT_DIFFERENT);
   const auto skip = std::bind_front(end, pb::COMPARISON_RESULT_NOT_COMPARED);
   const StatusOr<WireAnswer> answer =
-      node_.Send({"POST", RequestPath(search), search.body, kTargetTimeout});
+      node_->Send({"POST", RequestPath(search), search.body, kTargetTimeout});
   if (IsOfRequest(answer.status())) return differs(RequestFault(answer.status(), kTargetTimeout));
   if (!answer.ok()) return answer.status();
   if (const std::string failure = NewFailure(entry.before, *answer); !failure.empty())
@@ -248,7 +247,7 @@ StatusOr<bool> Comparison::Compare() {
   }
   for (Write& write : writes_) {
     if (write.outcome.result() != pb::COMPARISON_RESULT_UNSPECIFIED) continue;
-    DROVER_ASSIGN_OR_RETURN(const WireAnswer answer, node_.Send(write.request));
+    DROVER_ASSIGN_OR_RETURN(const WireAnswer answer, node_->Send(write.request));
     const std::string failure = FailureOf(answer);
     write.outcome.set_result(failure.empty() ? pb::COMPARISON_RESULT_SAME
                                              : pb::COMPARISON_RESULT_DIFFERENT);
@@ -270,7 +269,7 @@ std::set<std::string> Comparison::RejectedWrites() const {
 StatusOr<bool> Comparison::RepeatRejectedWrites() {
   for (Write& write : writes_) {
     if (write.outcome.result() != pb::COMPARISON_RESULT_DIFFERENT || write.is_repeated) continue;
-    DROVER_ASSIGN_OR_RETURN(const WireAnswer answer, node_.Send(write.request));
+    DROVER_ASSIGN_OR_RETURN(const WireAnswer answer, node_->Send(write.request));
     write.is_repeated = true;
     if (const std::string failure = FailureOf(answer); !failure.empty())
       Skip(write.outcome, "it fails on the current version too, with " + failure);

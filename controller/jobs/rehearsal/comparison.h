@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -21,8 +22,10 @@ namespace pb = drover::control::v1;
 // whether they are done. Not thread safe.
 class Comparison {
  public:
-  // `node` outlives this.
-  Comparison(opensearch::Transport& node, const std::vector<Search>& given, Time now);
+  Comparison(const std::vector<Search>& given, Time now);
+
+  // The node that the following calls go to.
+  void Use(std::shared_ptr<opensearch::Transport> node) { node_ = std::move(node); }
 
   // With the current version: first each index that has opened, then the searches.
   Status AddIndex(const std::string& index, const std::string& name_on_node);
@@ -59,7 +62,7 @@ class Comparison {
   Status CompareOne(Entry& entry);
   StatusOr<std::string> SegmentsOf(const std::string& target);
 
-  opensearch::Transport& node_;
+  std::shared_ptr<opensearch::Transport> node_;
   const Time now_;
   std::map<std::string, Kind> kinds_;  // by creation version and mappings
   std::vector<Entry> entries_;

@@ -28,8 +28,6 @@ constexpr char kJavaOptions[] = "-Xms512m -Xmx512m";
 constexpr uint64_t kOwnDisk = 1024 * kMiB;
 constexpr uint64_t kImageDisk = 3072 * kMiB;
 constexpr char kHome[] = "/usr/share/opensearch";
-// Its settings are the cluster's: among them those that a single node refuses.
-constexpr char kConfigFile[] = "/usr/share/opensearch/config/opensearch.yml";
 constexpr char kWithoutSecurity[] = "the node runs without the security plugin";
 
 // Where a path lies on the way to, or is, another.
@@ -186,6 +184,11 @@ std::string Obstacle(const Match& match, const RehearsalPlan& plan) {
   if (match.host->cordoned) return match.host->name + " is cordoned";
   // The agent fits a copy into the host by itself.
   if (plan.snapshot.name.empty()) return "";
+  if (!match.host->capabilities.contains(capability::kIsolatedRehearsal)) {
+    return "the agent on " + match.host->name +
+           " is too old to keep a temporary node away from the cluster (upgrade drover-agent "
+           "there)";
+  }
   if (const Status shared = CheckRepository(plan.repository, match); !shared.ok())
     return Message(shared);
   return LacksRoom(*match.host, DiskNeeded(plan));
@@ -232,19 +235,28 @@ StatusOr<Match> ChooseMember(const RehearsalRequest& request, const ClusterSpec&
   });
 }
 
-// The official entrypoint ignores an empty variable, and fails if two give one setting.
-std::map<std::string, std::string> CommonVariables(const NodeView& node) {
+// `plan` has the settings that depend on its source of data. An image may read either variables or
+// opensearch.yml, so each setting goes into both.
+void AddCommonSettings(const std::string& id, const NodeView& node, RehearsalPlan* plan) {
   const bool has_security = node.plugins && node.plugins->contains("opensearch-security");
-  return {// Every free byte may be used: nobody else's indexes are on it.
-          {"cluster.routing.allocation.disk.threshold_enabled", "false"},
-          {"plugins.security.disabled", has_security ? "true" : ""},
-          {"DISABLE_SECURITY_PLUGIN", has_security ? "false" : "true"},
-          {"DISABLE_INSTALL_DEMO_CONFIG", "true"},
-          {"DISABLE_PERFORMANCE_ANALYZER_AGENT_CLI", "true"}};
-}
-
-bool HasCopyingAgent(const HostView* host) {
-  return host != nullptr && host->capabilities.contains(capability::kRehearsalCopy);
+  plan->settings.insert({{std::string("node.attr.") + kRehearsalAttribute, id},
+                         {"http.port", "9200"},
+                         // Every free byte may be used: nobody else's indexes are on it.
+                         {"cluster.routing.allocation.disk.threshold_enabled", "false"},
+                         {"plugins.security.disabled", has_security ? "true" : ""}});
+  for (const std::string prefix : {"network.", "http.", "transport."}) {
+    for (const char* name : {"host", "bind_host", "publish_host"})
+      plan->settings[prefix + name] = "127.0.0.1";
+  }
+  // The official entrypoint ignores an empty variable, and fails if two give one setting.
+  plan->environment.insert({{"DISABLE_SECURITY_PLUGIN", has_security ? "false" : "true"},
+                            {"DISABLE_INSTALL_DEMO_CONFIG", "true"},
+                            {"DISABLE_PERFORMANCE_ANALYZER_AGENT_CLI", "true"}});
+  plan->environment.insert(plan->settings.begin(), plan->settings.end());
+  const std::string home = HomeOf(node).empty() ? kHome : HomeOf(node);
+  // Wazuh's images have had it in both places.
+  plan->settings_files.push_back(home + "/config/opensearch.yml");
+  plan->settings_files.push_back(home + "/opensearch.yml");
 }
 
 StatusOr<Version> TargetOf(const RehearsalRequest& request) {
@@ -258,12 +270,9 @@ Status PlaceOn(const Match& match, const RehearsalRequest& request, RehearsalPla
   plan->host = match.spec->host;
   plan->project = match.spec->project;
   plan->service = match.spec->service;
-  if (request.compare && HasCopyingAgent(match.host)) {
-    plan->current_version = match.node->version;
-  } else if (request.compare) {
-    plan->left_out.push_back("No search or write was compared: upgrade drover-agent on " +
-                             plan->host + ".");
-  }
+  for (const std::string& directory : request.config_directories)
+    plan->settings_files.push_back(directory + "/opensearch.yml");
+  if (request.compare) plan->current_version = match.node->version;
   plan->image = FillVersion(request.image, plan->version);
   if (!plan->image.empty()) return OkStatus();
   if (KindOfTag(match.service->image, match.node->version) == TagKind::kOther) {
@@ -308,23 +317,27 @@ Status ChooseCopiedIndices(const RehearsalRequest& request, const ClusterObserva
 void DescribeNode(const std::string& id, const Match& match, const Version& to,
                   RehearsalPlan* plan) {
   const std::string name = "drover-rehearsal-" + id;
-  plan->environment = {{"discovery.type", "single-node"},
-                       {"cluster.name", name},
-                       {"node.name", name},
-                       {"OPENSEARCH_JAVA_OPTS", kJavaOptions}};
-  plan->environment.merge(CommonVariables(*match.node));
+  // The directories of the member are left out or read-only.
+  plan->settings = {{"discovery.type", "single-node"},
+                    {"cluster.name", name},
+                    {"node.name", name},
+                    {"path.data", "/tmp/" + name + "/data"},
+                    {"path.logs", "/tmp/" + name + "/logs"}};
+  plan->environment = {{"OPENSEARCH_JAVA_OPTS", kJavaOptions}};
   // It is no client of other clusters, whatever the snapshot's settings say.
-  if (to.major >= 2) plan->environment["node.roles"] = "cluster_manager,data,ingest";
+  if (ParseVersion(plan->current_version).value_or(to).major >= 2)
+    plan->settings["node.roles"] = "cluster_manager,data,ingest";
   std::string repo_paths;
   for (const std::string& path : match.node->repo_paths) {
     repo_paths += (repo_paths.empty() ? "" : ",") + path;
   }
-  if (!repo_paths.empty()) plan->environment["path.repo"] = repo_paths;
+  if (!repo_paths.empty()) plan->settings["path.repo"] = repo_paths;
+  AddCommonSettings(id, *match.node, plan);
   // Of object stores: where they are and, by variables, who may read them.
   plan->inherited_environment = {"s3.client.*",       "azure.client.*",
                                  "gcs.client.*",      "AWS_*",
                                  "KEYSTORE_PASSWORD", "OPENSEARCH_KEYSTORE_PASSWORD"};
-  plan->left_out_mounts = {std::string(kHome) + "/data", kConfigFile};
+  plan->left_out_mounts = {std::string(kHome) + "/data"};
   for (const std::string& path : match.node->data_paths) plan->left_out_mounts.push_back(path);
   plan->memory_bytes = kMemory;
 }
@@ -360,11 +373,12 @@ StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequ
 }
 
 bool CanRehearseOnCopy(const ClusterSpec& spec, const World& world) {
-  return !spec.service && spec.members.size() == 1 && world.cluster.nodes.size() == 1 &&
-         HasCopyingAgent(world.Host(spec.members.front().host));
+  if (spec.service || spec.members.size() != 1 || world.cluster.nodes.size() != 1) return false;
+  const HostView* host = world.Host(spec.members.front().host);
+  return host != nullptr && host->capabilities.contains(capability::kRehearsalCopy);
 }
 
-StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const RehearsalRequest& request,
+StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const std::string& id, const RehearsalRequest& request,
                                             const ClusterSpec& spec, const World& world) {
   DROVER_ASSIGN_OR_RETURN(const Version to, TargetOf(request));
   RehearsalPlan plan;
@@ -389,12 +403,7 @@ StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const RehearsalRequest& request,
   plan.left_out_mounts = match.node->repo_paths;
   if (world.cluster.disk_threshold_enabled)
     plan.watermark = ParseWatermark(HighWatermarkOf(world.cluster));
-  plan.environment = CommonVariables(*match.node);
-  plan.environment["http.port"] = "9200";
-  for (const std::string prefix : {"network.", "http.", "transport."}) {
-    for (const char* name : {"host", "bind_host", "publish_host"})
-      plan.environment[prefix + name] = "127.0.0.1";
-  }
+  AddCommonSettings(id, *match.node, &plan);
   return plan;
 }
 

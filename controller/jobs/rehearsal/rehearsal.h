@@ -6,6 +6,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,9 @@
 
 namespace drover::rollout {
 
+// The node attribute by which a rehearsal knows its node. Its value is the rehearsal's ID.
+inline constexpr char kRehearsalAttribute[] = "drover_rehearsal";
+
 struct RehearsalRequest {
   std::string to_version;
   std::string image = {};                 // empty: the member's with another tag
@@ -23,8 +27,9 @@ struct RehearsalRequest {
   std::vector<std::string> indices = {};  // empty: a sample, or all
   size_t sample = 2;                      // of each kind
   bool all_indices = false;
-  bool compare = false;                   // as far as the agent can
-  std::vector<std::string> targets = {};  // of the given searches: names and patterns
+  bool compare = false;                           // as far as the agent can
+  std::vector<std::string> targets = {};          // of the given searches: names and patterns
+  std::set<std::string> config_directories = {};  // of the nodes
 };
 
 // An index that is to come up.
@@ -44,9 +49,9 @@ struct RehearsalPlan {
   RepositoryView repository;
   std::vector<RehearsedIndex> indices;
   std::vector<LeftIndex> left_alone;
-  std::map<std::string, std::string> environment;
   // As in fleet::RehearsalOrder.
-  std::vector<std::string> inherited_environment, left_out_mounts;
+  std::map<std::string, std::string> environment, settings;
+  std::vector<std::string> inherited_environment, left_out_mounts, settings_files;
   uint64_t memory_bytes = 0;
   std::string current_version = {};        // empty: no searches are compared
   std::vector<std::string> left_out = {};  // what the comparison lacks, a sentence each
@@ -55,6 +60,7 @@ struct RehearsalPlan {
   Watermark watermark = {};
 
   [[nodiscard]] bool IsOnCopy() const { return !data_paths.empty(); }
+  [[nodiscard]] bool NeedsNetwork() const { return !IsOnCopy() && repository.type != "fs"; }
   [[nodiscard]] bool Compares() const { return !current_version.empty(); }
 };
 
@@ -69,7 +75,7 @@ StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequ
 // Whether the cluster is one node whose agent can copy it.
 bool CanRehearseOnCopy(const ClusterSpec& spec, const World& world);
 // As PlanRehearsal, for such a cluster.
-StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const RehearsalRequest& request,
+StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const std::string& id, const RehearsalRequest& request,
                                             const ClusterSpec& spec, const World& world);
 
 // Whether the chosen host allows it, by what its agent says of the image and the verb "Rehearse":

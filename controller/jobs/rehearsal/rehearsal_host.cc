@@ -13,6 +13,7 @@ constexpr Millis kHostTimeout{120'000};
 }  // namespace
 
 StatusOr<fleet::RehearsalView> RehearsalHost::Start(const fleet::RehearsalOrder& order) {
+  ++starts_;
   return driver::AwaitAgent<fleet::RehearsalView>(
       kHostTimeout, [&](auto done) { hosts_.StartRehearsal(host_, id_, order, std::move(done)); });
 }

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_JOBS_REHEARSAL_REHEARSAL_HOST_H_
 #define DROVER_CONTROLLER_JOBS_REHEARSAL_REHEARSAL_HOST_H_
 
+#include <atomic>
 #include <string>
 
 #include "controller/fleet/rehearsal_hosts.h"
@@ -10,7 +11,7 @@
 namespace drover::jobs {
 
 // Thread safe. `hosts` must outlive it.
-class RehearsalHost final : public opensearch::Transport {
+class RehearsalHost final {
  public:
   RehearsalHost(fleet::RehearsalHosts& hosts, std::string host, std::string id)
       : hosts_(hosts), host_(std::move(host)), id_(std::move(id)) {}
@@ -18,12 +19,15 @@ class RehearsalHost final : public opensearch::Transport {
   StatusOr<fleet::RehearsalView> Start(const fleet::RehearsalOrder& order);
   StatusOr<fleet::RehearsalView> Look();
   Status End(bool keep);
-  // To what the container serves.
-  StatusOr<opensearch::WireAnswer> Send(const opensearch::WireRequest& request) override;
 
  private:
+  friend class ConfirmedNode;
+  // To what the container serves.
+  StatusOr<opensearch::WireAnswer> Send(const opensearch::WireRequest& request);
+
   fleet::RehearsalHosts& hosts_;
   const std::string host_, id_;
+  std::atomic<int> starts_ = 0;
 };
 
 }  // namespace drover::jobs

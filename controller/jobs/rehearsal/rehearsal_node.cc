@@ -32,11 +32,6 @@ class RestRehearsalNode final : public RehearsalNode {
   RestRehearsalNode(const std::string& name, std::shared_ptr<Transport> transport)
       : client_(SpecOf(name), RestOptions{}, std::move(transport)) {}
 
-  StatusOr<std::string> Version() override {
-    DROVER_ASSIGN_OR_RETURN(const json answer, Ask({.path = "/", .timeout = kQuick}));
-    return Text(At(answer, {"version", "number"}));
-  }
-
   Status RegisterReadOnly(const rollout::RepositoryView& repository) override {
     json settings = json::object();
     for (const auto& [name, value] : repository.settings) settings[name] = value;
@@ -155,9 +150,7 @@ class RestRehearsalNode final : public RehearsalNode {
                          Integer(At(health, {"number_of_in_flight_fetch"})) == 0;
     // For a moment, it is red and idle between the search for a shard's files and its start.
     const bool was_idle = std::exchange(was_idle_, is_idle);
-    if (!is_idle || (Text(At(health, {"status"})) == "red" && !was_idle)) return false;
-    is_quiet_ = was_idle_ = false;  // for the next node
-    return true;
+    return is_idle && (was_idle || Text(At(health, {"status"})) != "red");
   }
 
   StatusOr<bool> Settle() override {

@@ -25,8 +25,6 @@ class RehearsalNode {
  public:
   virtual ~RehearsalNode() = default;
 
-  // UNAVAILABLE while it does not answer.
-  virtual StatusOr<std::string> Version() = 0;
   // Under the same type and settings, and read-only.
   virtual Status RegisterReadOnly(const rollout::RepositoryView& repository) = 0;
   // state is empty where the node does not see it.

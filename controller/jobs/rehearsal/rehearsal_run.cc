@@ -7,6 +7,7 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/proto_time.h"
 #include "controller/jobs/messages.h"
+#include "controller/jobs/rehearsal/confirmed_node.h"
 #include "controller/rollout/planning/paths.h"
 
 namespace drover::jobs {
@@ -36,7 +37,9 @@ fleet::RehearsalOrder OrderOf(const rollout::RehearsalPlan& plan, bool full_copy
           .memory_bytes = plan.memory_bytes,
           .port = kHttpPort,
           .lease = kLease,
-          .copy = copy};
+          .copy = copy,
+          .settings_files = plan.settings_files,
+          .settings = plan.settings};
 }
 
 std::string Number(size_t count) {
@@ -96,16 +99,16 @@ grpc::Status RehearsalRefusal(const Status& status, const std::string& host) {
 }
 
 RehearsalRun::RehearsalRun(std::shared_ptr<RehearsalHost> host,
-                           std::shared_ptr<opensearch::RehearsalNode> node, Order order,
+                           opensearch::RehearsalNodeFactory make_node, Order order,
                            std::unique_ptr<driver::ClusterLock> hold, const RehearsalLimits& limits,
                            Later later)
     : host_(std::move(host)),
-      node_(std::move(node)),
+      make_node_(std::move(make_node)),
       order_(std::move(order)),
       hold_(std::move(hold)),
       limits_(limits),
       later_(std::move(later)),
-      comparison_(*host_, order_.searches, order_.now),
+      comparison_(order_.searches, order_.now),
       round_(order_.plan.Compares() ? Round::kCurrent : Round::kTarget) {}
 
 Found RehearsalRun::Tell(const std::string& text, pb::RehearseResponse* message) const {
@@ -241,11 +244,11 @@ Found RehearsalRun::Begin(pb::RehearseResponse* message) {
   const rollout::RehearsalPlan& plan = order_.plan;
   fleet::RehearsalOrder order = OrderOf(plan, order_.full_copy);
   order.current = round_ != Round::kTarget;
-  order.round = plan.Compares() && round_ == Round::kTarget ? 1 : 0;
+  order.round = starts_++;
+  order.no_network = !has_network_;
   const StatusOr<RehearsalView> view = host_->Start(order);
   if (!view.ok()) return GiveUp(view.status(), message);
-  if (order.round == 0 && round_ != Round::kControl)
-    Describe(plan, view->container, message->mutable_place());
+  if (order.round == 0) Describe(plan, view->container, message->mutable_place());
   step_ = Step::kPrepare;
   since_ = Ticks::now();
   next_ = 0;
@@ -281,23 +284,44 @@ Found RehearsalRun::Boot(pb::RehearseResponse* message) {
   const StatusOr<RehearsalView> view = host_->Look();
   if (!view.ok()) return Trouble(view.status(), message);
   if (view->state == RehearsalView::State::kEnded) return NodeEnded(*view, message);
-  const StatusOr<std::string> reported = node_->Version();
-  if (reported.ok()) {
-    if (*reported != version()) {
-      return Fail("node",
-                  "it reports version " + *reported + ", not " + version() + ": is the image " +
-                      order_.plan.image + " right?",
-                  message);
-    }
-    step_ = order_.plan.IsOnCopy() ? Step::kRecover : Step::kRepository;
-    since_ = Ticks::now();
-    return Tell("the node of " + *reported + " is up", message);
+  const auto confirmed = ConfirmedNode::Confirm(host_);
+  if (confirmed.status().code() == StatusCode::kFailedPrecondition)
+    return Refuse(Message(confirmed.status()), message);
+  if (!confirmed.ok()) {
+    if (Ticks::now() - since_ < limits_.boot) return Wait();
+    return Fail("node",
+                "it did not answer within " + FormatDuration(limits_.boot) +
+                    "; to read its log, rehearse with --keep",
+                message);
   }
-  if (Ticks::now() - since_ < limits_.boot) return Wait();
-  return Fail("node",
-              "it did not answer within " + FormatDuration(limits_.boot) +
-                  "; to read its log, rehearse with --keep",
-              message);
+  const std::string& reported = (*confirmed)->version();
+  if (reported != version()) {
+    return Fail("node",
+                "it reports version " + reported + ", not " + version() + ": is the image " +
+                    order_.plan.image + " right?",
+                message);
+  }
+  if (order_.plan.NeedsNetwork()) {
+    if (!(*confirmed)->is_closed())
+      return Refuse("it needs a network to read the repository, and could then join the cluster",
+                    message);
+    if (!std::exchange(has_network_, true)) {
+      step_ = Step::kBegin;
+      return Tell("the node cannot join another; starting it again with a network", message);
+    }
+  }
+  node_ = make_node_("the rehearsal's node on " + order_.plan.host, *confirmed);
+  comparison_.Use(*confirmed);
+  step_ = order_.plan.IsOnCopy() ? Step::kRecover : Step::kRepository;
+  since_ = Ticks::now();
+  return Tell("the node of " + reported + " is up", message);
+}
+
+Found RehearsalRun::Refuse(const std::string& why, pb::RehearseResponse* message) {
+  const std::string image = round_ == Round::kTarget ? order_.plan.image : "the current image";
+  return GiveUp(FailedPrecondition("not rehearsed: Drover cannot use a temporary node of " + image +
+                                   ", because " + why + ". It has written nothing to that node"),
+                message);
 }
 
 Found RehearsalRun::Settle(pb::RehearseResponse* message) {
@@ -327,6 +351,7 @@ Found RehearsalRun::EndRound(pb::RehearseResponse* message) {
       (round_ == Round::kControl ? "Tried the rejected writes on " : "Searched on ") + version();
   const std::set<std::string> rejected = comparison_.RejectedWrites();
   step_ = Step::kBegin;
+  has_network_ = false;
   if (round_ == Round::kCurrent) {
     round_ = Round::kTarget;
   } else if (round_ == Round::kTarget && !rejected.empty()) {

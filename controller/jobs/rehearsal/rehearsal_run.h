@@ -49,7 +49,7 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
     Time now{};
   };
 
-  RehearsalRun(std::shared_ptr<RehearsalHost> host, std::shared_ptr<opensearch::RehearsalNode> node,
+  RehearsalRun(std::shared_ptr<RehearsalHost> host, opensearch::RehearsalNodeFactory make_node,
                Order order, std::unique_ptr<driver::ClusterLock> hold,
                const RehearsalLimits& limits, Later later);
 
@@ -99,6 +99,8 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   // Nothing more can be rehearsed: goes on with the removal.
   Found Fail(const std::string& subject, const std::string& text, pb::RehearseResponse* message);
   Found GiveUp(const Status& status, pb::RehearseResponse* message);
+  // The node is not what the rehearsal needs.
+  Found Refuse(const std::string& why, pb::RehearseResponse* message);
   Found NodeEnded(const fleet::RehearsalView& view, pb::RehearseResponse* message);
   // The present index is done with; a text means that it did not come up.
   Found Report(const opensearch::ServedIndex& served, const std::string& text,
@@ -114,7 +116,8 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   }
 
   const std::shared_ptr<RehearsalHost> host_;
-  const std::shared_ptr<opensearch::RehearsalNode> node_;
+  const opensearch::RehearsalNodeFactory make_node_;
+  std::shared_ptr<opensearch::RehearsalNode> node_;  // of the last start that was confirmed
   const Order order_;
   std::unique_ptr<driver::ClusterLock> hold_;
   const RehearsalLimits limits_;
@@ -123,6 +126,8 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   Round round_;
   std::set<std::string> skipped_;  // indexes that this round leaves out
   Step step_ = Step::kBegin;
+  uint32_t starts_ = 0;
+  bool has_network_ = false;  // only after this version has started without one
   bool begun_ = false;
   bool passed_ = true;
   size_t next_ = 0;  // of the indexes

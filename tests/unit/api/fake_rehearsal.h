@@ -14,12 +14,13 @@ namespace drover::api {
 
 class FakeRehearsalHosts final : public fleet::RehearsalHosts {
  public:
-  void StartRehearsal(const std::string& host, const std::string& /*id*/,
+  void StartRehearsal(const std::string& host, const std::string& id,
                       const fleet::RehearsalOrder& order, Looked done) override {
     {
       const std::lock_guard lock(mutex_);
       started.push_back(host + " " + order.image);
       orders.push_back(order);
+      id_ = id;
     }
     if (on_start) {
       on_start(order);
@@ -46,6 +47,9 @@ class FakeRehearsalHosts final : public fleet::RehearsalHosts {
   }
   void CallRehearsal(const std::string&, const std::string&, const fleet::NodeCall& call,
                      std::function<void(StatusOr<fleet::NodeAnswer>)> done) override {
+    if (!version.ok()) return done(version.status());
+    if (call.path.starts_with("/_nodes/_local")) return done(fleet::NodeAnswer{200, Identity()});
+    if (call.path.starts_with("/_cluster/state/")) return done(fleet::NodeAnswer{200, state});
     done(answer ? answer(call) : Unimplemented("fake"));
   }
 
@@ -67,22 +71,38 @@ class FakeRehearsalHosts final : public fleet::RehearsalHosts {
                                .log = {},
                                .error = {}};
   Status start_error, look_error;
+  // What the node says of itself.
+  StatusOr<std::string> version = std::string("3.8.0");
+  bool takes_settings = true;
+  std::string address = "127.0.0.1";
+  std::string state = R"({"master_node":"own","nodes":{"own":{}}})";
   std::vector<fleet::RehearsalOrder> orders;  // to be read once the call has ended
   std::function<void(const fleet::RehearsalOrder&)> on_start;
   std::function<StatusOr<fleet::NodeAnswer>(const fleet::NodeCall&)> answer;
 
  private:
   fleet::RehearsalView View() const { return view; }
+  std::string Identity() {
+    const std::lock_guard lock(mutex_);
+    const std::string bound = R"({"bound_address":[")" + address + R"(:9200"]})";
+    return R"({"nodes":{"own":{"version":")" + *version +
+           R"(","attributes":{"drover_rehearsal":")" + (takes_settings ? id_ : "") +
+           R"("},"settings":{"discovery.type":"single-node"},"http":)" + bound +
+           R"(,"transport":)" + bound + "}}}";
+  }
 
   std::mutex mutex_;
+  std::string id_;
   std::vector<std::string> started;
   std::vector<bool> ended;
 };
 
 class FakeRehearsalNode final : public opensearch::RehearsalNode {
  public:
-  StatusOr<std::string> Version() override { return version; }
-  Status RegisterReadOnly(const rollout::RepositoryView&) override { return repository_error; }
+  Status RegisterReadOnly(const rollout::RepositoryView&) override {
+    was_written_to = true;
+    return repository_error;
+  }
   StatusOr<rollout::SnapshotView> FindSnapshot(const std::string&, const std::string&) override {
     rollout::SnapshotView view;
     if (sees_snapshot) view.state = "SUCCESS";
@@ -105,7 +125,7 @@ class FakeRehearsalNode final : public opensearch::RehearsalNode {
   StatusOr<bool> HasRecovered() override { return true; }
   StatusOr<bool> Settle() override { return true; }
 
-  StatusOr<std::string> version = std::string("3.8.0");
+  bool was_written_to = false;
   Status repository_error;
   bool sees_snapshot = true;
   StatusOr<std::vector<std::string>> archived = std::vector<std::string>();

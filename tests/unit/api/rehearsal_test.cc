@@ -32,10 +32,11 @@ class RehearsalTest : public ::testing::Test {
     snapshot.indices = {"logs", "old"};
     api.snapshots = {snapshot};
     api.repository.exists = true;
-    api.repository.type = "s3";
+    api.repository.type = "fs";
     rollout::World& world = served_.coordinator.world;
     rollout::HostView host = TestHost("h1");
     host.memory_available_bytes = 8ULL << 30;
+    host.capabilities = {capability::kRehearsalCopy, capability::kIsolatedRehearsal};
     world.hosts = {host};
     rollout::ProjectView project = host.projects[0];
     project.services[0].environment["node.name"] = "os-1";
@@ -122,6 +123,32 @@ TEST_F(RehearsalTest, PassesWhereEveryIndexComesUp) {
   EXPECT_EQ(served_.coordinator.appended[1].kind, "rehearsal.end");
 }
 
+TEST_F(RehearsalTest, OnlyANodeThatCannotJoinGetsANetworkAndOnlyForAnObjectStore) {
+  const auto& orders = served_.rehearsal_hosts.orders;
+  pb::RehearseResponse all;
+  EXPECT_TRUE(Rehearse(&all).ok());
+  served_.cluster_api->repository.type = "s3";
+  EXPECT_TRUE(Rehearse(&all).ok());
+  ASSERT_EQ(orders.size(), 3U);
+  EXPECT_TRUE(orders[0].no_network && orders[1].no_network && !orders[2].no_network);
+  served_.rehearsal_hosts.address = "0.0.0.0";
+  EXPECT_THAT(Rehearse(&all).error_message(), HasSubstr("could then join the cluster"));
+  ASSERT_EQ(orders.size(), 4U);
+  EXPECT_TRUE(orders[3].no_network);
+}
+
+TEST_F(RehearsalTest, NothingIsWrittenToANodeThatIsNotTheRehearsalsOwnCluster) {
+  FakeRehearsalHosts& host = served_.rehearsal_hosts;
+  pb::RehearseResponse all;
+  host.takes_settings = false;
+  EXPECT_THAT(Rehearse(&all).error_message(), HasSubstr("neither from variables nor from"));
+  host.takes_settings = true;
+  host.state = R"({"master_node":"own","nodes":{"own":{},"live":{}}})";
+  EXPECT_THAT(Rehearse(&all).error_message(), HasSubstr("its cluster has other nodes"));
+  EXPECT_FALSE(Node().was_written_to);
+  EXPECT_THAT(host.Ended(), ElementsAre(false, false));
+}
+
 TEST_F(RehearsalTest, AnOldIndexIsFoundWithTheNodesWordsAndTheRemedy) {
   Node().refused["old"] = "the index was created with version [1.3.20]";
   pb::RehearseResponse all;
@@ -158,7 +185,7 @@ TEST_F(RehearsalTest, ANodeThatDoesNotBootIsFoundWithItsLog) {
 }
 
 TEST_F(RehearsalTest, AnotherVersionThanAskedForIsFound) {
-  Node().version = std::string("2.17.1");
+  served_.rehearsal_hosts.version = std::string("2.17.1");
   ExpectFails("node", "it reports version 2.17.1, not 3.8.0");
 }
 
@@ -191,7 +218,7 @@ TEST_F(RehearsalTest, IsKeptWhereThatIsAskedFor) {
 }
 
 TEST_F(RehearsalTest, ACallerWhoLeavesLeavesNothingBehind) {
-  Node().version = Unavailable("it boots");
+  served_.rehearsal_hosts.version = Unavailable("it boots");
   grpc::ClientContext context;
   pb::RehearseRequest request;
   request.set_cluster("search-prod");
@@ -231,7 +258,6 @@ class ComparingRehearsalTest : public RehearsalTest {
   };
 
   ComparingRehearsalTest() {
-    served_.coordinator.world.hosts[0].capabilities = {capability::kRehearsalCopy};
     request_.set_compare(true);
     served_.coordinator.world.projects.at({"h1", "search"}).services[0].container->mounts = {
         {"volume", "data", "", "/usr/share/opensearch/data"}};
@@ -240,7 +266,7 @@ class ComparingRehearsalTest : public RehearsalTest {
     search.set_path("/logs/_search?q=secret");
     served_.rehearsal_hosts.on_start = [this](const fleet::RehearsalOrder& order) {
       running_ = order.current ? &old_ : &new_;
-      Node().version = std::string(order.current ? "2.17.1" : "3.8.0");
+      served_.rehearsal_hosts.version = std::string(order.current ? "2.17.1" : "3.8.0");
     };
     served_.rehearsal_hosts.answer = [this](const auto& call) -> StatusOr<fleet::NodeAnswer> {
       const auto has = [&call](const char* part) {
@@ -321,19 +347,19 @@ TEST_F(ComparingRehearsalTest, TooLittleMemoryOrABrokenCopyIsNoPass) {
   EXPECT_EQ(status.error_message(), "not rehearsed: too little memory");
 }
 
-TEST_F(ComparingRehearsalTest, AnOperatorOrAnOlderAgentOnlyOpensTheIndexes) {
+TEST_F(ComparingRehearsalTest, AnOperatorOnlyOpensTheIndexes) {
   as_ = "operator/alice";
   EXPECT_EQ(Rehearse(&all_).error_code(), grpc::StatusCode::PERMISSION_DENIED);
   request_.clear_searches();
   EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_PASSED), "");
   EXPECT_THAT(all_.comparison().left_out(), ElementsAre(HasSubstr("admin role")));
-  as_.clear();
+}
+
+TEST_F(ComparingRehearsalTest, AnOlderAgentRehearsesOnlyOnACopy) {
   served_.coordinator.world.hosts[0].capabilities.clear();
-  EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_PASSED), "");
-  EXPECT_THAT(all_.comparison().left_out(), ElementsAre(HasSubstr("upgrade drover-agent on h1")));
-  EXPECT_EQ(all_.place().snapshot(), "nightly");
-  ASSERT_EQ(served_.rehearsal_hosts.orders.size(), 1U);
-  EXPECT_FALSE(served_.rehearsal_hosts.orders[0].copy || served_.rehearsal_hosts.orders[0].current);
+  ExpectRefused(pb::ERROR_REASON_REFUSED_BY_CHECK, "upgrade drover-agent");
+  served_.coordinator.world.hosts[0].capabilities = {capability::kRehearsalCopy};
+  EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_PASSED), "SAME ;SAME ;");
 }
 
 TEST_F(RehearsalTest, NotBesideARollout) {

@@ -36,13 +36,11 @@ class RehearsalNodeTest : public ::testing::Test {
   std::shared_ptr<RehearsalNode> node_ = MakeRestRehearsalNode("the node on h1", wire_);
 };
 
-TEST_F(RehearsalNodeTest, SaysItsVersionOrWhyNot) {
-  wire_->answers["GET /"] = {200, R"({"version":{"number":"3.8.0"}})"};
-  EXPECT_EQ(node_->Version().value_or(""), "3.8.0");
+TEST_F(RehearsalNodeTest, SaysWhyItDoesNotAnswer) {
   wire_->down = Unavailable("host h1: nothing answers");
-  const auto version = node_->Version();
-  EXPECT_EQ(version.status().code(), StatusCode::kUnavailable);
-  EXPECT_THAT(Message(version.status()), HasSubstr("host h1: nothing answers"));
+  const auto recovered = node_->HasRecovered();
+  EXPECT_EQ(recovered.status().code(), StatusCode::kUnavailable);
+  EXPECT_THAT(Message(recovered.status()), HasSubstr("host h1: nothing answers"));
 }
 
 TEST_F(RehearsalNodeTest, RegistersTheRepositoryReadOnly) {

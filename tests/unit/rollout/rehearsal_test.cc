@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include "common/base/capabilities.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -35,7 +36,10 @@ class RehearsalTest : public ::testing::Test {
       node.repo_paths = {"/snap"};
       node.data_paths = {"/usr/share/opensearch/data"};
     }
-    for (HostView& host : world_.hosts) host.memory_available_bytes = 8ULL << 30;
+    for (HostView& host : world_.hosts) {
+      host.memory_available_bytes = 8ULL << 30;
+      host.capabilities.insert(capability::kIsolatedRehearsal);
+    }
   }
 
   void AddIndex(const std::string& name, const std::string& created, uint64_t bytes) {
@@ -80,7 +84,23 @@ TEST_F(RehearsalTest, ANodeOfItsOwnThatReadsTheRepository) {
   EXPECT_THAT(plan.environment, Contains(Pair("cluster.name", "drover-rehearsal-ab12")));
   EXPECT_THAT(plan.environment, Contains(Pair("path.repo", "/snap")));
   EXPECT_THAT(plan.left_out_mounts, Contains("/usr/share/opensearch/data"));
-  EXPECT_THAT(plan.left_out_mounts, Contains("/usr/share/opensearch/config/opensearch.yml"));
+  EXPECT_FALSE(plan.NeedsNetwork());
+}
+
+TEST_F(RehearsalTest, ItsSettingsAlsoGoIntoTheFileThatTheNodesRead) {
+  request_.config_directories = {"/etc/search"};
+  const RehearsalPlan plan = Good();
+  EXPECT_THAT(plan.settings, Contains(Pair("discovery.type", "single-node")));
+  EXPECT_THAT(plan.settings, Contains(Pair("transport.bind_host", "127.0.0.1")));
+  EXPECT_THAT(plan.settings_files, Contains("/etc/search/opensearch.yml"));
+}
+
+TEST_F(RehearsalTest, AnAgentThatCannotIsolateTheNodeIsNotUsed) {
+  world_.hosts[0].capabilities.clear();
+  world_.hosts[1].capabilities.clear();
+  EXPECT_EQ(Good().host, "h3");
+  world_.hosts[2].capabilities.clear();
+  ExpectRefused(StatusCode::kFailedPrecondition, "upgrade drover-agent");
 }
 
 TEST_F(RehearsalTest, TheSampleHasTheSmallestOfEachKind) {

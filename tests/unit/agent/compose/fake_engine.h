@@ -20,7 +20,7 @@
 
 namespace drover::agent {
 
-class FakeEngine final : public Engine {
+class FakeEngine : public Engine {
  public:
   // Set by tests, read by the code under test; one thread at a time.
   std::vector<ContainerDetail> containers;

@@ -9,6 +9,8 @@
 #include <thread>
 
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/rehearsal/settings_file.h"
+#include "common/base/files.h"
 #include "common/rpc/proto_time.h"
 #include "tests/unit/agent/compose/fake_engine.h"
 #include "tests/unit/agent/compose/temp_folder.h"
@@ -22,6 +24,41 @@ using testing::IsEmpty;
 using testing::UnorderedElementsAre;
 
 constexpr char kImage[] = "r:5000/os:3.8.0";
+
+// Its containers answer each request with `body`, and have the files of `image_files`.
+class AnsweringEngine : public FakeEngine {
+ public:
+  StatusOr<std::unique_ptr<CommandStream>> OpenCommand(const std::string& id,
+                                                       const std::vector<std::string>& command,
+                                                       const CallLimits&) override {
+    return std::make_unique<Stream>(this, id + ":" + command.back() + " ");
+  }
+  StatusOr<std::string> CreateContainer(const NewContainer& container) override {
+    DROVER_ASSIGN_OR_RETURN(const std::string id, FakeEngine::CreateContainer(container));
+    containers.back().mounts = container.mounts;
+    copied[id] = image_files;
+    return id;
+  }
+
+  std::vector<InlineFile> image_files;
+  std::vector<std::string> calls;
+  std::string body = "{}";
+
+ private:
+  struct Stream : CommandStream {
+    Stream(AnsweringEngine* of, std::string to) : engine(of), target(std::move(to)) {}
+    Status Write(const std::string& bytes, const CallLimits&) override {
+      engine->calls.push_back(target + bytes.substr(0, bytes.find(" HTTP/")));
+      return OkStatus();
+    }
+    StatusOr<std::string> Read(const CallLimits&) override {
+      return "HTTP/1.1 201 Created\r\nContent-Length: " + std::to_string(engine->body.size()) +
+             "\r\n\r\n" + engine->body;
+    }
+    AnsweringEngine* engine;
+    std::string target;
+  };
+};
 
 class RehearsalsTest : public testing::Test {
  protected:
@@ -54,11 +91,6 @@ class RehearsalsTest : public testing::Test {
         return Aborted("canceled");
       }
       return pull_result_;
-    };
-    parts.call = [this](const ContainerCall& call, const CallLimits&, size_t) {
-      calls_.push_back(call.method + " " + call.address + ":" + std::to_string(call.port) +
-                       call.target + " " + call.json);
-      return StatusOr<HttpAnswer>(HttpAnswer{201, "{}"});
     };
     parts.now = [this] { return now_; };
     rehearsals_ = std::make_unique<Rehearsals>(std::move(parts));
@@ -112,20 +144,20 @@ class RehearsalsTest : public testing::Test {
       std::this_thread::yield();
     }
   }
-  void Run() {
-    const auto started = rehearsals_->Answer(StartStep());
+  void Run() { Run(StartStep()); }
+  void Run(const v1::Rehearse& step) {
+    const auto started = rehearsals_->Answer(step);
     ASSERT_TRUE(started.ok()) << started.status();
     ASSERT_EQ(Prepared().state(), v1::REHEARSAL_STATE_RUNNING);
   }
 
   TempFolder folder_;
-  FakeEngine engine_;
+  AnsweringEngine engine_;
   PolicyFile policy_{folder_.At("policy.yaml"), geteuid()};
   ContainerDetail member_;
   SteadyTime now_ = std::chrono::steady_clock::now();
   std::atomic<bool> pull_hangs_{false};
   Status pull_result_;
-  std::vector<std::string> calls_;
   std::unique_ptr<Rehearsals> rehearsals_;
 };
 
@@ -172,15 +204,14 @@ TEST_F(RehearsalsTest, ForwardsRequestsToItsOwnContainerAlone) {
   const auto answer = CallIt("/_cluster/health?x=1");
   ASSERT_TRUE(answer.ok()) << answer.status();
   EXPECT_EQ(answer->answer().status(), 201U);
-  EXPECT_THAT(calls_, ElementsAre("GET 10.0.0.7:9200/_cluster/health?x=1 "));
+  EXPECT_THAT(engine_.calls, ElementsAre("made-1:9200 GET /_cluster/health?x=1"));
   EXPECT_EQ(ToOperationError(CallIt("/", "other").status()).code(),
             v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE);
   EXPECT_FALSE(CallIt("/ HTTP/1.1\r\nHost: x").ok());
-  // Its address belongs to another container now.
-  engine_.containers.back().labels.clear();
+  engine_.containers.clear();
   EXPECT_EQ(ToOperationError(CallIt("/").status()).code(),
             v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE);
-  EXPECT_EQ(calls_.size(), 1U);
+  EXPECT_EQ(engine_.calls.size(), 1U);
 }
 
 TEST_F(RehearsalsTest, AtItsEndNothingIsLeft) {
@@ -271,10 +302,58 @@ TEST_F(RehearsalsTest, OneAtATimeButOneThatIsKeptMakesRoom) {
   EXPECT_THAT(engine_.containers, IsEmpty());
 }
 
-TEST_F(RehearsalsTest, IsRefusedOnARootlessEngine) {
-  engine_.rootless = true;
-  EXPECT_THAT(Message(rehearsals_->Answer(StartStep()).status()), HasSubstr("rootless"));
-  EXPECT_THAT(engine_.made, IsEmpty());
+TEST_F(RehearsalsTest, GetsNoNetworkAndItsSettingsInEachFileThatTheNodeMayRead) {
+  member_.mounts.push_back({"bind", "", "/srv/node.yml", "/etc/search/opensearch.yml"});
+  engine_.image_files = {
+      {"/etc/search/opensearch.yml", "discovery: {seed_hosts: [os-1]}\nAWS_REGION: north\n"},
+      {"/baked/opensearch.yml", ""}};
+  engine_.copied[member_.id] = {{"/generated/opensearch.yml", "cluster.name: live"}};
+  v1::Rehearse step = StartStep();
+  step.mutable_start()->set_no_network(true);
+  v1::RehearsalSettings& settings = *step.mutable_start()->mutable_settings();
+  for (const std::string directory : {"/baked", "/generated", "/absent"})
+    settings.add_paths(directory + "/opensearch.yml");
+  (*settings.mutable_values())["discovery.type"] = "single-node";
+  Run(step);
+  EXPECT_EQ(engine_.containers.size(), 1U);
+  const NewContainer& made = engine_.made.back();
+  EXPECT_EQ(made.network, "none");
+  const std::string own = "discovery.type: single-node\n";
+  EXPECT_THAT(made.files, ElementsAre(InlineFile{"/baked/opensearch.yml", own},
+                                      InlineFile{"/generated/opensearch.yml", own}));
+  ASSERT_EQ(made.mounts.size(), 2U);
+  EXPECT_EQ(made.mounts[1].destination, "/etc/search/opensearch.yml");
+  EXPECT_EQ(ReadFile(made.mounts[1].source).value_or(""), "AWS_REGION: north\n" + own);
+}
+
+TEST(RehearsalSettingsTest, ACopyKeepsTheOtherSettingsHoweverTheyAreNested) {
+  v1::StartRehearsal order;
+  order.mutable_copy();
+  (*order.mutable_settings()->mutable_values())["network.host"] = "127.0.0.1";
+  (*order.mutable_settings()->mutable_values())["plugins.security.disabled"] = "";
+  EXPECT_EQ(WithSettings("network:\n  host: 0.0.0.0\nplugins.security: {disabled: false}\n"
+                         "node: {name: '${NAME}', roles: [data]}\n",
+                         order),
+            "node.name: ${NAME}\nnode.roles: [data]\nnetwork.host: 127.0.0.1\n");
+  for (const char* broken : {"a: [", "text", "a: &a {b: *a}"})
+    EXPECT_EQ(WithSettings(broken, order), std::nullopt) << broken;
+}
+
+TEST_F(RehearsalsTest, ANodeThatKeepsTlsOnHasEnded) {
+  Run();
+  engine_.log = "io.netty.handler.ssl.NotSslRecordException: not an SSL/TLS record\n";
+  EXPECT_THAT(Prepared().error().message(), HasSubstr("keeps TLS on"));
+}
+
+TEST_F(RehearsalsTest, LeavesTheContainerOfAnotherAgent) {
+  Run();
+  ContainerDetail other = engine_.containers.back();
+  other.id = "other";
+  other.labels[kRehearsalOwnerLabel] = "/another/state";
+  engine_.containers.push_back(other);
+  EXPECT_TRUE(End().ok());
+  ASSERT_EQ(engine_.containers.size(), 1U);
+  EXPECT_EQ(engine_.containers[0].id, "other");
 }
 
 }  // namespace
