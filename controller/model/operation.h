@@ -438,6 +438,11 @@ struct HostView {
   std::string boot_id = {};                      // empty: not known
   std::optional<Time> booted_at = std::nullopt;  // by the controller's clock
   std::map<std::string, HookView> hooks = {}, actions = {};
+  struct KeptRehearsal {
+    std::string id, project, service;
+    Time created_at{};
+  };
+  std::optional<KeptRehearsal> kept_rehearsal = std::nullopt;
 
   const ProjectView* Project(const std::string& project) const;
 };
