@@ -56,6 +56,7 @@ drover_room(drover_compose
     operations/verb_up.cc
     operations/verb_volume.cc
     operations/volume_preview.cc
+    rehearsal/node_connection.cc
     rehearsal/node_copy.cc
     rehearsal/rehearsals.cc
     rehearsal/settings_file.cc

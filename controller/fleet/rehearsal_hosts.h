@@ -57,11 +57,15 @@ struct RehearsalView {
 struct NodeCall {
   std::string method, path, body;
   Millis timeout{};
+  uint64_t offset = 0;  // if set, asks for the rest of the previous answer
 };
+
+inline constexpr uint64_t kLongestNodeAnswer = uint64_t{16} << 20;
 
 struct NodeAnswer {
   int status = 0;
   std::string body;
+  bool more = false;  // another part follows
 };
 
 // Thread safe; no call blocks. Each `done` is called once, from another thread: UNAVAILABLE where

@@ -8,6 +8,7 @@
 
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/rehearsal/node_connection.h"
 #include "agent/compose/rehearsal/node_copy.h"
 #include "agent/compose/rehearsal/settings_file.h"
 #include "agent/docker/image_store.h"
@@ -24,8 +25,6 @@ constexpr char kRoom[] = "rehearsal";
 constexpr char kRehearsalPrefix[] = "drover-rehearsal-";
 constexpr uint32_t kLogLines = 40;
 constexpr Millis kRehearsalLogTimeout{15'000};
-constexpr size_t kMaxAnswer = 1024 * 1024;
-constexpr Millis kLongestCall{60'000};
 constexpr Millis kShortestLease{10'000};
 constexpr Millis kLongestLease{15 * 60 * 1000};
 
@@ -42,15 +41,6 @@ bool ReportsPlainHttp(const std::string& line) {
   return RE2::PartialMatch(line, words);
 }
 
-Status CheckCall(const v1::CallRehearsal& call) {
-  static const RE2 methods("GET|HEAD|POST|PUT|DELETE");
-  const auto is_odd = [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; };
-  const std::string& path = call.path();
-  const bool good = RE2::FullMatch(call.method(), methods) && path.starts_with('/') &&
-                    std::none_of(path.begin(), path.end(), is_odd);
-  return good ? OkStatus() : InvalidArgument("The request to the rehearsal container is invalid");
-}
-
 }  // namespace
 
 struct Rehearsals::Present {
@@ -65,8 +55,7 @@ struct Rehearsals::Present {
   std::string container;                 // its id, once it was started
   std::shared_ptr<const NodeCopy> copy;  // once it is complete
   uint64_t full_copy_bytes = 0;
-  std::mutex calling;
-  std::unique_ptr<CommandStream> connection;  // guarded by `calling`
+  NodeConnection connection;
 };
 
 Rehearsals::Rehearsals(Parts parts) : parts_(std::move(parts)) {}
@@ -324,22 +313,8 @@ StatusOr<v1::Rehearsal> Rehearsals::Look(const std::string& id) {
   return view;
 }
 
-StatusOr<HttpAnswer> Rehearsals::CallWithin(Present& present, const std::string& container,
-                                            const ContainerCall& call, const CallLimits& limits) {
-  const std::lock_guard lock(present.calling);
-  if (present.connection == nullptr) {
-    auto opened = ConnectWithin(parts_.engine, container, call.port, limits);
-    if (!opened.ok()) return Unavailable(Message(opened.status()));
-    present.connection = *std::move(opened);
-  }
-  StatusOr<HttpAnswer> answer = CallOver(*present.connection, call, limits, kMaxAnswer);
-  if (!answer.ok()) present.connection.reset();
-  return answer;
-}
-
 StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
                                                const v1::CallRehearsal& call) {
-  DROVER_RETURN_IF_ERROR(CheckCall(call));
   DROVER_RETURN_IF_ERROR(parts_.policy->Current()->AllowsVerb("Rehearse"));
   DROVER_ASSIGN_OR_RETURN(const std::shared_ptr<Present> present, Find(id));
   std::string container;
@@ -352,15 +327,8 @@ StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
   if (detail.status().code() == StatusCode::kNotFound) return NotKnown(id);
   if (!detail.ok()) return detail.status();
   if (detail->state != "running") return Unavailable("The rehearsal container has stopped");
-  const ContainerCall request{"127.0.0.1", static_cast<uint16_t>(present->order.port()),
-                              call.method(), call.path(), call.body()};
-  const Millis timeout = std::clamp(ToMillis(call.timeout()), Millis(100), kLongestCall);
-  const CallLimits limits{steady_clock::now() + timeout, &present->stop.canceled};
-  DROVER_ASSIGN_OR_RETURN(HttpAnswer got, CallWithin(*present, container, request, limits));
-  v1::RehearsalAnswer answer;
-  answer.set_status(static_cast<uint32_t>(got.status_code));
-  answer.set_body(std::move(got.body));
-  return answer;
+  return present->connection.Send(
+      parts_.engine, container, static_cast<uint16_t>(present->order.port()), call, present->stop);
 }
 
 Status Rehearsals::Remove(const std::shared_ptr<Present>& present) {

@@ -75,8 +75,6 @@ class Rehearsals {
                                    const std::string& image);
   StatusOr<std::string> StartOnCopy(Present& present, const ContainerDetail& member,
                                     const std::string& image);
-  StatusOr<HttpAnswer> CallWithin(Present& present, const std::string& container,
-                                  const ContainerCall& call, const CallLimits& limits);
   // The present one, its lease extended.
   StatusOr<std::shared_ptr<Present>> Find(const std::string& id);
   // Stops what prepares it and removes it.

@@ -109,6 +109,8 @@ void Gateway::CallRehearsal(const std::string& host, const std::string& id, cons
   out.set_method(call.method);
   out.set_path(call.path);
   out.set_body(call.body);
+  out.set_max_bytes(kLongestNodeAnswer);
+  out.set_offset(call.offset);
   *out.mutable_timeout() = ToDuration(call.timeout);
   Ask(host, std::move(query), call.timeout + kCallMargin,
       [host, done = std::move(done)](StatusOr<pb::QueryResult> result) {
@@ -118,7 +120,7 @@ void Gateway::CallRehearsal(const std::string& host, const std::string& id, cons
               Internal("host " + host + ": its agent answered without the node's response"));
         }
         const pb::RehearsalAnswer& answer = result->rehearsed().answer();
-        done(NodeAnswer{static_cast<int>(answer.status()), answer.body()});
+        done(NodeAnswer{static_cast<int>(answer.status()), answer.body(), answer.more()});
       });
 }
 

@@ -31,12 +31,17 @@ Status RehearsalHost::End(bool keep) {
 }
 
 StatusOr<opensearch::WireAnswer> RehearsalHost::Send(const opensearch::WireRequest& request) {
-  const fleet::NodeCall call{request.method, request.path, request.body, request.timeout};
-  DROVER_ASSIGN_OR_RETURN(fleet::NodeAnswer answer,
-                          driver::AwaitAgent<fleet::NodeAnswer>(kHostTimeout, [&](auto done) {
-                            hosts_.CallRehearsal(host_, id_, call, std::move(done));
-                          }));
-  return opensearch::WireAnswer{answer.status, std::move(answer.body)};
+  fleet::NodeCall call{request.method, request.path, request.body, request.timeout};
+  for (std::string body;; call.offset = body.size()) {
+    DROVER_ASSIGN_OR_RETURN(const fleet::NodeAnswer part,
+                            driver::AwaitAgent<fleet::NodeAnswer>(kHostTimeout, [&](auto done) {
+                              hosts_.CallRehearsal(host_, id_, call, std::move(done));
+                            }));
+    body += part.body;
+    if (!part.more) return opensearch::WireAnswer{part.status, std::move(body)};
+    if (part.body.empty() || body.size() >= fleet::kLongestNodeAnswer)
+      return Internal("host " + host_ + ": its agent sends an answer without an end");
+  }
 }
 
 }  // namespace drover::jobs

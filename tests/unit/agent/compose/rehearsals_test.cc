@@ -356,5 +356,21 @@ TEST_F(RehearsalsTest, LeavesTheContainerOfAnotherAgent) {
   EXPECT_EQ(engine_.containers[0].id, "other");
 }
 
+TEST_F(RehearsalsTest, ALongAnswerComesInPartsIfTheControllerAsksForThat) {
+  Run();
+  engine_.body = std::string(1 << 20, 'a') + "rest";
+  EXPECT_EQ(CallIt("/").status().code(), StatusCode::kResourceExhausted);
+  v1::Rehearse step = Step();
+  step.mutable_call()->set_method("GET");
+  step.mutable_call()->set_path("/");
+  step.mutable_call()->set_max_bytes(2 << 20);
+  const v1::RehearsalAnswer first = rehearsals_->Answer(step).value().answer();
+  step.mutable_call()->set_offset(first.body().size());
+  const v1::RehearsalAnswer second = rehearsals_->Answer(step).value().answer();
+  EXPECT_TRUE(first.more() && !second.more());
+  EXPECT_EQ(second.body(), "rest");
+  EXPECT_EQ(engine_.calls.size(), 2U) << "a part does not repeat the request";
+}
+
 }  // namespace
 }  // namespace drover::agent
