@@ -90,7 +90,11 @@ v1::OperationEnd ComposeVerbs::Examine(const v1::StartOperation& order, Time sta
   return runner_.Examine(order, started_at);
 }
 
-v1::HostReport ComposeVerbs::Report() { return reporter_.Report(); }
+v1::HostReport ComposeVerbs::Report() {
+  v1::HostReport report = reporter_.Report();
+  rehearsals_.AddKept(&report);
+  return report;
+}
 
 void ComposeVerbs::FillHello(v1::Hello* hello) { reporter_.FillHello(hello); }
 
@@ -151,7 +155,7 @@ Status ComposeVerbs::FollowLog(const v1::TailLog& request, const StopRequest& st
 
 bool ComposeVerbs::WaitForChange(Millis timeout) {
   // Called all the time, connected or not.
-  rehearsals_.Tend();
+  if (rehearsals_.Tend()) return true;
   trials_.RemoveLeftovers();
   const bool changed = watcher_.WaitForChange(timeout);
   const bool run_changed = runs_.Poll();

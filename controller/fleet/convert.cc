@@ -421,6 +421,11 @@ void ApplyReport(const pb::HostReport& report, Time now, rollout::HostView* view
   }
   view->hooks = ToViews(report.hooks());
   view->actions = ToViews(report.actions());
+  view->kept_rehearsal.reset();
+  if (const auto& kept = report.kept_rehearsal(); report.has_kept_rehearsal()) {
+    view->kept_rehearsal = {kept.rehearsal_id(), kept.project(), kept.service(),
+                            ToTime(kept.created_at()) - view->clock_offset};
+  }
   view->booted_at.reset();
   if (report.has_booted_at()) view->booted_at = ToTime(report.booted_at()) - view->clock_offset;
   view->last_seen = now;

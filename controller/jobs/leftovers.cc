@@ -13,6 +13,7 @@
 #include "common/rpc/channel.h"
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
+#include "controller/jobs/rehearsal/rehearsal_host.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/rollback/backup_retention.h"
 
@@ -144,6 +145,33 @@ std::set<std::string> HostsToAsk(const Parts& parts, const Places& places, bool 
   return hosts;
 }
 
+std::optional<rollout::HostView::KeptRehearsal> KeptRehearsalOn(const Parts& parts,
+                                                                const std::string& host) {
+  return parts.agents->Host(host).value_or(rollout::HostView()).kept_rehearsal;
+}
+
+pb::Leftover AsLeftover(const Parts& parts, const Places& places, const std::string& host,
+                        const rollout::HostView::KeptRehearsal& kept) {
+  fleet::Leftover node{
+      .project = kept.project, .service = kept.service, .name = fleet::RehearsalContainer(kept.id)};
+  node.created_at = kept.created_at;
+  pb::Leftover out;
+  Fill(parts, places, host, node, &out);
+  out.set_kind(pb::LEFTOVER_KIND_REHEARSAL);
+  out.clear_bytes();
+  return out;
+}
+
+// No rollout needs it, so it takes no lock.
+Status RemoveKeptRehearsal(const Parts& parts, const Places& places,
+                           const pb::RemoveLeftoverRequest& request, pb::Leftover* removed) {
+  const auto kept = KeptRehearsalOn(parts, request.host());
+  if (!kept || fleet::RehearsalContainer(kept->id) != request.name())
+    return NotFound("host " + request.host() + " keeps no rehearsal named " + request.name());
+  *removed = AsLeftover(parts, places, request.host(), *kept);
+  return RehearsalHost(*parts.rehearsal_hosts, request.host(), kept->id).End(false);
+}
+
 // All hosts at once.
 void AddFromHosts(const Parts& parts, const Places& places, bool all,
                   pb::ListLeftoversResponse* response, HostLeftovers* by_host) {
@@ -159,6 +187,9 @@ void AddFromHosts(const Parts& parts, const Places& places, bool all,
       response->mutable_unseen()->rbegin()->set_host(host);
       continue;
     }
+    if (const auto kept = KeptRehearsalOn(parts, host);
+        kept && (all || places.contains({host, kept->project, kept->service})))
+      *response->add_leftovers() = AsLeftover(parts, places, host, *kept);
     if (by_host != nullptr) (*by_host)[host] = *leftovers;
     for (const fleet::Leftover& leftover : *leftovers) {
       const bool ours = places.count({host, leftover.project, leftover.service}) > 0;
@@ -239,6 +270,9 @@ grpc::Status RemoveLeftover(const Parts& parts, const std::string& by, const std
   if (const Status sound = CheckRequest(request); !sound.ok()) return rpc::ToGrpc(sound);
   const auto applied = ReadClusters(parts, "", nullptr);
   if (!applied.ok()) return rpc::ToGrpc(applied.status());
+  if (request.kind() == pb::LEFTOVER_KIND_REHEARSAL)
+    return rpc::ToGrpc(
+        RemoveKeptRehearsal(parts, applied->places, request, response->mutable_leftover()));
   const auto place = applied->places.find({request.host(), request.project(), request.service()});
   std::unique_ptr<driver::ClusterLock> hold;
   if (place != applied->places.end()) {

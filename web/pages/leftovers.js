@@ -11,6 +11,7 @@ const KINDS = {
   LEFTOVER_KIND_KEPT_VOLUME: 'retained data',
   LEFTOVER_KIND_SNAPSHOT: 'snapshot',
   LEFTOVER_KIND_IMAGE: 'previous image',
+  LEFTOVER_KIND_REHEARSAL: 'kept rehearsal',
 };
 
 /** @param {Api.Leftover} leftover */

@@ -49,7 +49,7 @@ struct Rehearsals::Present {
   StopRequest stop;
   std::thread worker;
   SteadyTime lease_ends;
-  bool kept = false;
+  std::optional<Time> kept;  // since when
   std::string progress = "is being prepared";
   Status error;                          // why there is no container
   std::string container;                 // its id, once it was started
@@ -373,21 +373,35 @@ Status Rehearsals::End(const std::string& id, bool keep) {
   {
     const std::lock_guard lock(mutex_);
     if (present_ != nullptr && present_->id == id) present = present_;
-    if (keep && present != nullptr) present->kept = true;
+    if (keep && present != nullptr)
+      present->kept =
+          std::chrono::time_point_cast<Time::duration>(std::chrono::system_clock::now());
   }
   if (keep) return present != nullptr ? OkStatus() : NotKnown(id);
   return present != nullptr ? Remove(present) : OkStatus();
 }
 
-void Rehearsals::Tend() {
+void Rehearsals::AddKept(v1::HostReport* report) {
+  const std::lock_guard lock(mutex_);
+  if (present_ == nullptr || !present_->kept || !present_->error.ok()) return;
+  v1::KeptRehearsal& kept = *report->mutable_kept_rehearsal();
+  kept.set_rehearsal_id(present_->id);
+  kept.set_project(present_->order.project());
+  kept.set_service(present_->order.service());
+  *kept.mutable_created_at() = ToTimestamp(*present_->kept);
+}
+
+bool Rehearsals::Tend() {
   const std::lock_guard turn(turn_);
   std::shared_ptr<Present> present;
   std::shared_ptr<const NodeCopy> copy;
   bool is_abandoned = false;
+  std::string kept;
   {
     const std::lock_guard lock(mutex_);
     present = present_;
     is_abandoned = present != nullptr && !present->kept && parts_.now() >= present->lease_ends;
+    if (present != nullptr && present->kept) kept = present->container;
     if (present != nullptr && present->error.ok() && !present->container.empty())
       copy = present->copy;
   }
@@ -395,6 +409,9 @@ void Rehearsals::Tend() {
   if (is_abandoned) {
     LogWarning(kRoom,
                "the rehearsal " + present->id + " was idle for too long: removing its container");
+    done = Remove(present);
+  } else if (!kept.empty() &&
+             parts_.engine->InspectContainer(kept).status().code() == StatusCode::kNotFound) {
     done = Remove(present);
   } else if (const Status room = copy != nullptr ? copy->CheckDisks() : OkStatus(); !room.ok()) {
     present->stop.canceled = true;
@@ -408,6 +425,7 @@ void Rehearsals::Tend() {
     done = Sweep(present != nullptr && !present->stop.canceled ? present->id : "");
   }
   if (!done.ok()) LogDebug(kRoom, Message(done));
+  return std::exchange(last_kept_, kept) != kept;
 }
 
 }  // namespace drover::agent

@@ -55,8 +55,9 @@ class Rehearsals {
   StatusOr<v1::Rehearsed> Answer(const v1::Rehearse& query);
 
   // To be called every few seconds: removes what an earlier agent left, and the container whose
-  // lease is over or whose copy fills a disk.
-  void Tend();
+  // lease is over or whose copy fills a disk. Returns whether the host's report has changed.
+  bool Tend();
+  void AddKept(v1::HostReport* report);
 
  private:
   struct Present;
@@ -87,7 +88,8 @@ class Rehearsals {
   const Parts parts_;
   // Held while one begins or ends.
   std::mutex turn_;
-  bool swept_ = false;  // guarded by turn_
+  bool swept_ = false;     // guarded by turn_
+  std::string last_kept_;  // the container that Tend saw; guarded by turn_
   std::mutex mutex_;
   std::shared_ptr<Present> present_;  // guarded by mutex_, and what changes in it
 };

@@ -109,8 +109,10 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
     session.Say("\nWithout it, a rollback of " + Sanitize(one.rollout()) + " may be impossible.",
                 Tone::kWarn);
   }
-  if (!session.Confirm("\npermanently remove " + FormatBytes(one.bytes()) + " in " +
-                           Sanitize(one.path()) + " on host " + place->host + "?",
+  const std::string what = one.kind() == v1::LEFTOVER_KIND_REHEARSAL
+                               ? "this temporary node"
+                               : FormatBytes(one.bytes()) + " in " + Sanitize(one.path());
+  if (!session.Confirm("\npermanently remove " + what + " on host " + place->host + "?",
                        args.yes)) {
     session.Say("nothing was removed");
     return Exit::kError;

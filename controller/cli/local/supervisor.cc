@@ -214,6 +214,16 @@ class Supervisor {
     return work;
   }
 
+  // Its agent watches the disk, and the next agent would remove it.
+  bool KeepsRehearsal() {
+    if (connection_ == nullptr) return false;
+    const auto all =
+        Ask(connection_->fleet(), &v1::FleetService::Stub::ListHosts, v1::ListHostsRequest());
+    return all.ok() && std::ranges::any_of(all->hosts(), [](const v1::Host& host) {
+             return host.connected() && host.has_kept_rehearsal();
+           });
+  }
+
   // Once it returns true, new commands wait until this process has exited.
   bool HasBeenIdle() {
     const auto now = steady_clock::now();
@@ -232,6 +242,7 @@ class Supervisor {
       // Without an answer the marker stays, but a controller that cannot start is given up.
       if (work.ok() || !controller_.KeepsFailing()) return false;
     }
+    if (now - last_used_ >= idle_time_ && KeepsRehearsal()) last_used_ = now;
     if (now - last_used_ < idle_time_ && !IsFile(FleetIdentityPath(env_))) return false;
     exit_lock_.emplace(*std::move(no_clients));
     return true;

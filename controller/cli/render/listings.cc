@@ -301,6 +301,8 @@ std::string LeftoverWord(v1::LeftoverKind kind) {
       return "snapshot";
     case v1::LEFTOVER_KIND_IMAGE:
       return "image";
+    case v1::LEFTOVER_KIND_REHEARSAL:
+      return "rehearsal";
     default:
       return "?";
   }

@@ -218,6 +218,15 @@ void AppendCampaigns(Lines& out, const v1::ListCampaignsResponse& campaigns, con
   }
 }
 
+void AppendKeptRehearsals(Lines& out, const v1::ListHostsResponse& hosts) {
+  for (const v1::Host& host : hosts.hosts()) {
+    if (!host.has_kept_rehearsal()) continue;
+    out.emplace_back(Sanitize(host.kept_rehearsal() + " is kept on host " + host.name()) +
+                         "; see: drover leftovers",
+                     Tone::kWarn);
+  }
+}
+
 }  // namespace
 
 Lines RenderStatus(const StatusData& data, const View& view) {
@@ -234,6 +243,7 @@ Lines RenderStatus(const StatusData& data, const View& view) {
     out.emplace_back();
     AppendClusters(out, data.clusters.clusters(), named);
     AppendDrift(out, data.clusters, named);
+    AppendKeptRehearsals(out, data.hosts);
     AppendRollouts(out, data.rollouts, named);
     for (Line& line : out) line = line.Rewritten(named);
     return out;
@@ -261,6 +271,7 @@ Lines RenderStatus(const StatusData& data, const View& view) {
   out.emplace_back("clusters", Tone::kBold);
   AppendClusters(out, data.clusters.clusters(), view);
   AppendDrift(out, data.clusters, view);
+  AppendKeptRehearsals(out, data.hosts);
   AppendRollouts(out, data.rollouts, view);
   AppendCampaigns(out, data.campaigns, view);
   return out;

@@ -372,5 +372,22 @@ TEST_F(RehearsalsTest, ALongAnswerComesInPartsIfTheControllerAsksForThat) {
   EXPECT_EQ(engine_.calls.size(), 2U) << "a part does not repeat the request";
 }
 
+TEST_F(RehearsalsTest, AKeptOneIsReportedUntilItsContainerIsRemoved) {
+  const auto reported = [this] {
+    v1::HostReport report;
+    rehearsals_->AddKept(&report);
+    return report.kept_rehearsal().rehearsal_id();
+  };
+  Run();
+  EXPECT_EQ(reported(), "");
+  ASSERT_TRUE(End(/*keep=*/true).ok());
+  EXPECT_TRUE(rehearsals_->Tend());
+  EXPECT_FALSE(rehearsals_->Tend());
+  EXPECT_EQ(reported(), "ab12");
+  engine_.containers.clear();
+  rehearsals_->Tend();
+  EXPECT_EQ(reported(), "");
+}
+
 }  // namespace
 }  // namespace drover::agent
