@@ -4,7 +4,7 @@ drover_room(drover_cli
   SOURCES
     answers.cc app.cc watch/campaign_watch.cc completion.cc connection.cc context.cc watch/follower.cc watch/hops_watch.cc interrupts.cc output.cc
     watch/drain_watch.cc examples.cc progress.cc watch/screen.cc
-    session.cc suggest.cc text_file.cc watch/watch.cc watch/watch_output.cc
+    curl_command.cc saved_requests.cc session.cc suggest.cc text_file.cc watch/watch.cc watch/watch_output.cc
     commands/campaign.cc commands/waves.cc commands/cluster.cc commands/events.cc commands/host.cc commands/index.cc commands/leftovers.cc
     commands/logs.cc commands/metrics.cc commands/operator.cc commands/plan.cc commands/plan_args.cc commands/restore.cc commands/rollout.cc commands/rollout_list.cc
     commands/several.cc commands/snapshot.cc commands/start_plan.cc commands/status.cc commands/rehearse.cc search_file.cc

@@ -3,13 +3,13 @@
 #include <re2/re2.h>
 
 #include <algorithm>
-#include <functional>
 #include <nlohmann/json.hpp>
-#include <span>
+#include <sstream>
 #include <string_view>
-#include <utility>
 
 #include "common/base/files.h"
+#include "common/base/quoting.h"
+#include "controller/cli/saved_requests.h"
 #include "controller/cli/text_file.h"
 
 namespace drover::cli {
@@ -17,196 +17,225 @@ namespace {
 
 constexpr size_t kLargestSearchFile = size_t{2} << 20;
 constexpr size_t kMostGivenSearches = 1000;
+constexpr size_t kLongestMultiSearchUrl = 4096;  // each of its searches gets a copy
 constexpr int kDeepestBody = 100;
+constexpr char kHttpVariable[] =
+    R"(\{\{ *[$\w[:^ascii:]][\w[:^ascii:] .-]{0,80}(?:\([\w, ]{0,40}\))?\}\})";
 
-// A request line, or a JSON object without comments and triple quotes.
-struct SearchFileItem {
-  size_t line = 0;
-  std::string text;
-  [[nodiscard]] bool IsJson() const { return text.starts_with('{'); }
+struct SearchUrl {
+  std::string target;      // "INDEX/" or empty
+  std::string endpoint;    // empty if the request is not a search
+  std::string parameters;  // with the "?"
 };
 
-Status ErrorAtLine(const std::string& file, size_t line, const std::string& text) {
-  return InvalidArgument(file + ":" + std::to_string(line) + ": " + text);
+std::string UnknownVariable(const std::string& variable) {
+  return "the variable " + variable + " is not known here; write its value instead";
 }
 
-class SearchFileScanner {
- public:
-  SearchFileScanner(std::string_view text, const std::string& name) : rest_(text), name_(name) {}
-
-  StatusOr<std::vector<SearchFileItem>> Scan() {
-    std::vector<SearchFileItem> items;
-    for (SkipBlanks(); !rest_.empty(); SkipBlanks()) {
-      SearchFileItem item{line_, ""};
-      if (rest_.front() == '{') {
-        DROVER_ASSIGN_OR_RETURN(item.text, TakeObject());
-      } else {
-        // The body may begin on the same line.
-        const std::string_view line = rest_.substr(0, rest_.find('\n'));
-        const size_t body = line.find(" {");
-        item.text = Take(body < line.find(" #") && body < line.find(" //") ? body : line.size());
-      }
-      items.push_back(std::move(item));
-    }
-    return items;
+std::string DecodedParameter(const std::string& url, const RE2& parameter) {
+  static const RE2 part("%([[:xdigit:]]{2})|(%|[^%]+)");
+  std::string value, decoded, hex, plain;
+  RE2::PartialMatch(url, parameter, &value);
+  std::ranges::replace(value, '+', ' ');
+  for (re2::StringPiece rest(value); RE2::Consume(&rest, part, &hex, &plain);) {
+    const int byte = hex.empty() ? 0 : std::stoi(hex, nullptr, 16);
+    // Other bytes stay encoded, since they may not be UTF-8.
+    if (byte >= ' ' && byte <= '~') plain = static_cast<char>(byte);
+    decoded += plain.empty() ? "%" + hex : plain;
   }
+  return decoded;
+}
 
- private:
-  std::string Take(size_t size) {
-    std::string taken(rest_.substr(0, size));
-    rest_.remove_prefix(taken.size());
-    line_ += static_cast<size_t>(std::ranges::count(taken, '\n'));
-    return taken;
+// `url` begins after the host. Errors quote only variables, and only if it has no credentials.
+StatusOr<SearchUrl> SplitSearchUrl(const std::string& url, bool has_host) {
+  static const RE2 secret(
+      R"(^[^?]*@|@[^&]*/_|(?i)[?&](x-amz-[\w-]+|[\w-]*(password|token|secret|api.?key))=)");
+  static const RE2 variable(std::string("(") + kHttpVariable + R"(|\$\{\w+\}|^\$\w+))");
+  static const RE2 search(R"(([^?\s"']*/)?(_m?search(?:/template)?|_count)/?(\?.*)?)");
+  static const RE2 index(R"(((<[^<>]*>|[^/])+/(_doc/)?)?)"), typed_index("[^/.:]+/[^/]+/");
+  if (RE2::PartialMatch(url, secret))
+    return InvalidArgument("the URL seems to hold credentials; remove them, or write @ as %40");
+  if (std::string name; RE2::PartialMatch(url, variable, &name))
+    return InvalidArgument(UnknownVariable(name));
+  if (has_host && url.find('#') != std::string::npos)
+    return InvalidArgument("the URL has a #; write it as %23, or remove what follows");
+  if (static const RE2 body(R"(^[^{]*\w\{\s*")"); RE2::PartialMatch(url, body))
+    return InvalidArgument("the body is joined to the URL; move it to the next line");
+  SearchUrl parts;
+  if (RE2::FullMatch(url, search, &parts.target, &parts.endpoint, &parts.parameters) &&
+      (RE2::FullMatch(parts.target, index) ||
+       (!has_host && RE2::FullMatch(parts.target, typed_index))))
+    return parts;
+  return InvalidArgument(
+      "the URL is unclear; write it like /products/_search?size=5, without a host or a prefix");
+}
+
+StatusOr<SearchUrl> ParseSearchUrl(std::string method, std::string url) {
+  // Without a scheme, "a:b" may also be an index of a remote cluster.
+  static const RE2 host(R"(^(?:(?i:https?)://[^/]*|(?:[^/?]*@)?(?:localhost(?::\d+)?|)"
+                        R"([^/?]*(?:\.\w+:\d+|:[1-5]?9[2-9]\d\d|:443|:80)))(?:/|$))");
+  static const RE2 proxy(R"(^[^?]*\bapi/console/proxy\?)");
+  static const RE2 proxy_path("[?&]path=([^&]*)"), proxy_method("[?&]method=([^&]*)");
+  static const RE2 other_method("(?i)PUT|DELETE|HEAD|PATCH|OPTIONS");
+  // Plugins have searches of their own.
+  static const RE2 other_api(R"(^([^?]*/)?_(plugins|opendistro)/)");
+  static const RE2 maybe_search(R"((\b|%2[Ff])_(m?search|count)(/template)?/*([^\w/]|$)|)"
+                                R"(^([^_/?][^/?]*/+)*[^/?]*(\{\{|\$)[^/?]*/?(\?|$))");
+  bool has_host = RE2::Replace(&url, host, "");
+  if (RE2::PartialMatch(url, proxy)) {
+    method = DecodedParameter(url, proxy_method);
+    url = DecodedParameter(url, proxy_path);
+    has_host = false;
   }
+  url.erase(0, url.find_first_not_of('/'));
+  if (RE2::FullMatch(method, other_method) || RE2::PartialMatch(url, other_api) ||
+      !RE2::PartialMatch(url, maybe_search))
+    return SearchUrl{};
+  return SplitSearchUrl(url, has_host);
+}
 
-  // With comments. Returns the line breaks, so that a parser counts the same lines.
-  std::string SkipBlanks() {
-    const size_t first = line_;
-    for (;;) {
-      Take(rest_.find_first_not_of(" \t\r\n"));
-      if (rest_.starts_with('#') || rest_.starts_with("//")) {
-        Take(rest_.find('\n'));
-      } else if (const size_t end = rest_.starts_with("/*") ? rest_.find("*/", 2) : 0;
-                 end != 0 && end != std::string_view::npos) {
-        Take(end + 2);
-      } else {
-        return std::string(line_ - first, '\n');
-      }
-    }
+bool NestsDeeperThan(const nlohmann::json& value, int depth) {
+  const auto is_deep = [&](const nlohmann::json& one) { return NestsDeeperThan(one, depth - 1); };
+  return value.is_structured() && (depth == 0 || std::any_of(value.begin(), value.end(), is_deep));
+}
+
+// Without the parts in which OpenSearch itself replaces {{name}}.
+std::string WithoutMustache(nlohmann::json body) {
+  for (const char* key : {"source", "inline", "search_pipeline"}) body.erase(key);
+  for (nlohmann::json& suggester : body["suggest"]) {
+    if (suggester.contains("phrase") && suggester["phrase"].is_object())
+      suggester["phrase"].erase("collate");
   }
+  return body.dump();
+}
 
-  std::string TakeString() {
-    constexpr std::string_view kTriple = R"(""")";
-    if (const size_t end = rest_.starts_with(kTriple) ? rest_.find(kTriple, 3) : 0;
-        end != 0 && end != std::string_view::npos) {
-      const size_t first = line_;
-      const std::string quoted = nlohmann::json(Take(end + 3).substr(3, end - 3)).dump();
-      return quoted + std::string(line_ - first, '\n');
-    }
-    size_t end = 1;
-    while (end < rest_.size() && rest_[end] != '"' && rest_[end] != '\n')
-      end += rest_[end] == '\\' ? 2 : 1;
-    return Take(end + 1);
+Status CheckSavedBody(const SavedBody& body, const std::string& file) {
+  static const RE2 variable(std::string("(") + kHttpVariable + ")");
+  const auto refuse = [&](size_t offset, const std::string& text) {
+    const auto breaks = std::ranges::count(std::string_view(body.text).substr(0, offset), '\n');
+    return ErrorAtLine(file, body.line + static_cast<size_t>(breaks), text);
+  };
+  std::string name;
+  try {
+    const nlohmann::json json = nlohmann::json::parse(body.text);
+    if (NestsDeeperThan(json, kDeepestBody)) return refuse(0, "the JSON is nested too deeply");
+    if (!RE2::PartialMatch(body.text, variable) ||
+        !RE2::PartialMatch(WithoutMustache(json), variable, &name))
+      return OkStatus();
+    return refuse(body.text.find(name),
+                  UnknownVariable(name) + R"(, or \u007b for the first brace if it is text)");
+  } catch (const nlohmann::json::parse_error& error) {
+    if (RE2::PartialMatch(body.text, variable, &name) && body.text.find(name) + 2 == error.byte)
+      return refuse(error.byte, UnknownVariable(name));
+    return refuse(error.byte - 1, "the JSON that begins in line " + std::to_string(body.line) +
+                                      " is not valid; check its commas, quotes and braces");
+  } catch (const nlohmann::json::out_of_range&) {
+    return refuse(0, "the JSON has a number that is too large");
   }
+}
 
-  StatusOr<std::string> TakeObject() {
-    const size_t first = line_;
-    std::string text;
-    for (int depth = 0; !rest_.empty();) {
-      const char c = rest_.front();
-      depth += static_cast<int>(c == '{' || c == '[') - static_cast<int>(c == '}' || c == ']');
-      if (depth > kDeepestBody) return ErrorAtLine(name_, line_, "the JSON is nested too deeply");
-      text += c == '"' ? TakeString() : Take(1);
-      if (depth == 0) break;
-      const size_t before = rest_.size();
-      const std::string breaks = SkipBlanks();
-      text += breaks.empty() && rest_.size() < before ? " " : breaks;
-    }
-    try {
-      if (nlohmann::json::parse(text).is_object()) return text;
-    } catch (const nlohmann::json::parse_error& error) {
-      const std::string_view read = std::string_view(text).substr(0, error.byte - 1);
-      return ErrorAtLine(name_, first + static_cast<size_t>(std::ranges::count(read, '\n')),
-                         "the JSON that begins in line " + std::to_string(first) +
-                             " is not valid; check its commas, quotes and braces");
-    } catch (const nlohmann::json::out_of_range&) {
-      return ErrorAtLine(name_, first, "the JSON has a number that is too large");
-    }
-    return ErrorAtLine(name_, first, "expected a JSON object");
+Status AddGivenSearch(size_t line, const SearchUrl& url, const std::string& body,
+                      SearchFile* file) {
+  if (file->searches.size() == kMostGivenSearches) {
+    return ErrorAtLine(
+        file->name, line,
+        "the limit is " + std::to_string(kMostGivenSearches) + " searches; split the file here");
   }
-
-  std::string_view rest_;
-  const std::string& name_;
-  size_t line_ = 1;
-};
-
-void AddGivenSearch(size_t line, const std::string& path, const std::string& body,
-                    SearchFile* file) {
   control::v1::GivenSearch& search = file->searches.emplace_back();
   search.set_name(file->name.substr(file->name.rfind('/') + 1) + ":" + std::to_string(line));
-  search.set_path(path);
+  search.set_path("/" + url.target + url.endpoint + url.parameters);
   search.set_body(body);
+  return OkStatus();
 }
 
-// "a,b" for a list.
+// For a URL; "a,b" for a list.
 std::string HeaderValue(const nlohmann::json& value) {
   std::string text;
-  for (const nlohmann::json& one : value)
-    text += (text.empty() ? "" : ",") + (one.is_string() ? one.get<std::string>() : one.dump());
+  for (const nlohmann::json& one : value) {
+    if (!text.empty()) text += ',';
+    for (const char c : one.is_string() ? one.get<std::string>() : one.dump())
+      text += c == ',' || c == '*' || c == ':' ? std::string(1, c) : UrlWord(std::string(1, c));
+  }
   return text;
 }
 
-// `target` is "/" or "/INDEX/", for headers that name none.
-Status AddMultiSearch(std::span<const SearchFileItem> objects, const std::string& target,
-                      const std::string& endpoint, SearchFile* file) {
-  for (; !objects.empty(); objects = objects.subspan(2)) {
-    const nlohmann::json header = nlohmann::json::parse(objects[0].text);
-    if (objects.size() == 1 || header.contains("query") || header.contains("aggs")) {
-      return ErrorAtLine(file->name, objects[0].line,
-                         "a search needs a line such as GET /products/_search before its body, or "
-                         "the header and the body of _msearch");
+bool IsMultiSearchHeader(const nlohmann::json& object) {
+  static const RE2 known(
+      "index|indices|routing|preference|search_type|request_cache|expand_wildcards|phase_took|"
+      "ignore_unavailable|ignore_throttled|allow_no_indices|allow_partial_search_results|"
+      "ccs_minimize_roundtrips|cancel_after_time_interval");
+  for (const auto& [key, value] : object.items()) {
+    if (!RE2::FullMatch(key, known) || value.is_object()) return false;
+  }
+  return true;
+}
+
+// The header overrides the URL of _msearch.
+SearchUrl SingleSearchUrl(const SearchUrl& multi, const nlohmann::json& header) {
+  SearchUrl url{multi.target, "_" + multi.endpoint.substr(2), ""};
+  std::istringstream shared(multi.parameters);
+  shared.ignore();
+  for (std::string one; std::getline(shared, one, '&');) {
+    const std::string key = one.substr(0, one.find('='));
+    if (key != "max_concurrent_searches" && !header.contains(key)) url.parameters += "&" + one;
+  }
+  for (const auto& [key, value] : header.items()) {
+    const std::string text = HeaderValue(value);
+    if (key == "index" || key == "indices") {
+      url.target = text.empty() ? "" : text + "/";
+    } else if (!value.is_null()) {
+      url.parameters += "&" + key + "=" + text;
     }
-    std::string path = header.contains("index") ? "/" + HeaderValue(header["index"]) + "/" : target;
-    path += endpoint + "?";
-    for (const auto& [key, value] : header.items()) {
-      if (key == "index") continue;
-      std::string text = HeaderValue(value);
-      for (const auto& [plain, encoded] : {std::pair("%", "%25"), std::pair("&", "%26"),
-                                           std::pair("[+]", "%2B"), std::pair(";", "%3B")})
-        RE2::GlobalReplace(&text, plain, encoded);
-      path.append(key).append("=").append(text).append("&");
-    }
-    path.pop_back();
-    AddGivenSearch(objects[0].line, path, objects[1].text, file);
+  }
+  if (!url.parameters.empty()) url.parameters[0] = '?';
+  return url;
+}
+
+Status AddMultiSearch(const SavedRequest& request, const SearchUrl& url, SearchFile* file) {
+  const std::vector<SavedBody>& objects = request.bodies;
+  if (objects.empty())
+    return ErrorAtLine(file->name, request.line, "_msearch has no body; add it below this line");
+  if (request.url.size() > kLongestMultiSearchUrl)
+    return ErrorAtLine(file->name, request.line, "the URL is longer than 4 KiB; shorten it");
+  for (size_t at = 0; at < objects.size(); at += 2) {
+    const nlohmann::json header = nlohmann::json::parse(objects[at].text);
+    if (at + 1 == objects.size() || !IsMultiSearchHeader(header))
+      return ErrorAtLine(file->name, objects[at].line, kBodyNeedsRequest);
+    const std::string& body = objects[at + 1].text;
+    if (const auto json = nlohmann::json::parse(body); !json.empty() && IsMultiSearchHeader(json))
+      return ErrorAtLine(file->name, objects[at].line, "this header has no body; add one");
+    DROVER_RETURN_IF_ERROR(
+        AddGivenSearch(objects[at].line, SingleSearchUrl(url, header), body, file));
   }
   return OkStatus();
 }
 
-Status AddRequest(const SearchFileItem& request, std::span<const SearchFileItem> bodies,
-                  SearchFile* file) {
-  static const RE2 line(
-      R"(((?i)GET|POST|PUT|DELETE|HEAD|PATCH)\s+(?:https?://[^/\s]+)?/?(.*?)(?:\s+(?:#|//).*)?\s*)");
-  static const RE2 search(R"(([^?]*/)?(_m?search(?:/template)?|_count)/?(?:\?.*)?)");
-  std::string method, url, target, endpoint;
-  if (!RE2::FullMatch(request.text, line, &method, &url)) {
-    return ErrorAtLine(
-        file->name, request.line,
-        "expected a request such as GET /products/_search, a JSON body or a comment");
-  }
-  // Plugins have searches of their own.
-  if (!RE2::FullMatch(url, search, &target, &endpoint) || target.starts_with("_plugins/") ||
-      target.starts_with("_opendistro/")) {
+Status AddRequest(const SavedRequest& request, SearchFile* file) {
+  const StatusOr<SearchUrl> url = ParseSearchUrl(request.method, request.url);
+  if (!url.ok()) return ErrorAtLine(file->name, request.line, Message(url.status()));
+  if (url->endpoint.empty()) {
     file->skipped_lines.push_back(std::to_string(request.line));
     return OkStatus();
   }
-  if (endpoint.starts_with("_m"))
-    return AddMultiSearch(bodies, "/" + target, "_" + endpoint.substr(2), file);
+  DROVER_RETURN_IF_ERROR(request.problem);
+  const std::vector<SavedBody>& bodies = request.bodies;
+  for (const SavedBody& body : bodies) DROVER_RETURN_IF_ERROR(CheckSavedBody(body, file->name));
+  if (url->endpoint.starts_with("_m")) return AddMultiSearch(request, *url, file);
   if (bodies.size() > 1)
     return ErrorAtLine(file->name, bodies[1].line,
                        "a second body follows; put a request line before it");
-  AddGivenSearch(request.line, "/" + url, bodies.empty() ? "" : bodies[0].text, file);
-  return OkStatus();
+  return AddGivenSearch(request.line, *url, bodies.empty() ? "" : bodies[0].text, file);
 }
 
 }  // namespace
 
 StatusOr<SearchFile> ParseSearchFile(const std::string& bytes, const std::string& name) {
   DROVER_ASSIGN_OR_RETURN(const std::string text, ToUtf8(bytes, name));
-  DROVER_ASSIGN_OR_RETURN(const auto items, SearchFileScanner(text, name).Scan());
+  DROVER_ASSIGN_OR_RETURN(const auto requests, SplitSavedRequests(text, name));
   SearchFile file{name};
-  for (auto at = items.begin(); at != items.end();) {
-    const auto next = std::find_if_not(at + 1, items.end(), std::mem_fn(&SearchFileItem::IsJson));
-    DROVER_RETURN_IF_ERROR(at->IsJson() ? AddMultiSearch({at, next}, "/", "_search", &file)
-                                        : AddRequest(*at, {at + 1, next}, &file));
-    at = next;
-  }
-  if (file.searches.empty())
-    return InvalidArgument(name +
-                           " has no search; expected requests such as GET /products/_search");
-  if (file.searches.size() <= kMostGivenSearches) return file;
-  return InvalidArgument(name + " has " + std::to_string(file.searches.size()) +
-                         " searches, and the limit is " + std::to_string(kMostGivenSearches) +
-                         "; split it");
+  for (const SavedRequest& request : requests) DROVER_RETURN_IF_ERROR(AddRequest(request, &file));
+  if (!file.searches.empty()) return file;
+  return InvalidArgument(name + " has no search; expected requests such as GET /products/_search");
 }
 
 StatusOr<SearchFile> ReadSearchFile(const std::string& path) {
