@@ -25,6 +25,10 @@ drover_fuzz_target(image_editor drover_compose
   agent/docker/engine.cc agent/docker/image_reference.cc agent/policy/policy.cc
   common/base/files.cc common/base/status.cc common/crypto/hash.cc)
 drover_fuzz_target(node_metadata drover_volumes agent/volumes/node_metadata.cc)
+drover_fuzz_target(search_file drover_cli
+  common/base/quoting.cc common/base/status.cc
+  controller/cli/curl_command.cc controller/cli/saved_requests.cc controller/cli/search_file.cc controller/cli/text_file.cc)
+target_link_libraries(search_file_fuzz PRIVATE drover_control_proto_messages)
 drover_fuzz_target(selector drover_base common/base/selector.cc common/base/status.cc)
 drover_fuzz_target(variables drover_compose agent/compose/project/variables.cc common/base/status.cc)
 drover_fuzz_target(windows drover_cluster_file
