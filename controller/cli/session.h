@@ -110,6 +110,7 @@ class Session {
   Exit Fail(const std::string& message);
   // What the last of these has reported, without details; may be empty.
   const std::string& last_error() const { return last_error_; }
+  void set_last_error(const std::string& message) { last_error_ = message; }
 
   // Asks `question` on the terminal; true for yes, and without asking where `yes`. To be called
   // once all that could be wrong with the command has been looked at: without a terminal it says

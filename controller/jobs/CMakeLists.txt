@@ -4,10 +4,13 @@ drover_room(drover_messages SOURCES messages.cc DEPENDS drover_rpc drover_contro
 # The rules and REST calls of two jobs, which are tested without a controller.
 drover_room(drover_index_calls
   SOURCES
+    rehearsal/answer_summary.cc
     rehearsal/generated_searches.cc
+    rehearsal/index_choice.cc
     rehearsal/live_cluster.cc
     rehearsal/rehearsal.cc
     rehearsal/rehearsal_node.cc
+    rehearsal/request_collector.cc
     rehearsal/search_results.cc
     rehearsal/searches.cc
     reindex/reindex.cc
@@ -35,8 +38,9 @@ drover_room(drover_jobs
     discovery/node_groups.cc
     rehearsal/comparison.cc
     rehearsal/confirmed_node.cc
+    rehearsal/index_results.cc
+    rehearsal/rehearsal_data.cc
     rehearsal/rehearsal_host.cc
-    rehearsal/rehearsal_indexes.cc
     rehearsal/rehearsal_run.cc
     reindex/reindex_care.cc
     reindex/reindex_run.cc

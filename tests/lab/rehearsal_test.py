@@ -106,14 +106,14 @@ class OneNodeTest(RehearsalCase):
         before = self.snapshot()
         self.says(("rehearse", ".", "--to", "3.8", "--searches", str(self.searches)), REFUSED,
                   "shop.txt:5, books 3 hits before, no hits now", "parts, field code, wildcard K* 1 hit before, no hits now",
-                  "2 searches from", "shop.txt:12, gone it fails on the current version with 404", "no search: line 10")
+                  "2 searches from", "shop.txt:12, gone the cluster has no such index", "not a search: line 10")
         self.assert_nothing_is_left()
         self.assertNotIn("min_score", self.drover("--local", "events").stdout + "".join(
             path.read_text() for path in self.state.rglob("*.log")))
 
         self.call("DELETE", "/parts")
         upgrade = ("upgrade", ".", "--to", THREE, "--yes", "--accept-downtime", "--rehearse", "--searches", str(self.searches))
-        self.says(upgrade, REFUSED, "1 of 14 searches differs", "--waive rehearsal")
+        self.says(upgrade, REFUSED, "1 of 15 searches differs", "--waive rehearsal")
         self.assertEqual(self.snapshot(), before)
         self.assert_cluster(NEW)
 
@@ -172,7 +172,11 @@ class LongOneNodeTest(RehearsalCase):
                 self.assertEqual([hosts.docker(HOST, "exec", one, "bash", "-c", connect).strip() for one in (live["Id"], copy)],
                                  ["reached", "not"], target)
         self.assertNotIn("snap-", hosts.docker(HOST, "exec", copy, "ls", "/snapshots"))
-        self.rehearse(NEW, 0)
+        name = hosts.docker(HOST, "ps", "--filter", f"id={copy}", "--format", "{{.Names}}").strip()
+        wait_until("the host's report", lambda: name in self.drover("status", ".").stdout, 30, every=0.5)
+        [kept] = json.loads(self.drover("--local", "leftovers", "-o", "json").stdout)["leftovers"]
+        self.says(("--local", "leftovers", "remove", "{host}/{project}/{service}".format(**kept), name, "--yes"), 0, "removed")
+        self.assert_nothing_is_left()
 
     def test_nothing_is_left_and_nothing_passes_after_an_interruption(self):
         self.start_one(OLD)

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <sstream>
 #include <utility>
 
 #include "common/base/time_name.h"
@@ -10,6 +9,7 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/snapshots/snapshots.h"
 #include "controller/driver/await_agent.h"
+#include "controller/driver/targets.h"
 #include "controller/jobs/messages.h"
 #include "controller/jobs/rehearsal/live_cluster.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
@@ -17,6 +17,8 @@
 
 namespace drover::api {
 namespace {
+
+using SnapshotChoice = rollout::RehearsalRequest::Snapshot;
 
 constexpr size_t kSample = 2;
 constexpr size_t kLargestSample = 1000;
@@ -47,67 +49,110 @@ StatusOr<rollout::RehearsalRequest> WantedBy(const Caller& caller,
   const bool compare = request.compare() && caller.role == Role::kAdmin;
   if (!compare && (!searches.empty() || !request.waive_reason().empty()))
     return PermissionDenied("comparing searches requires the admin role");
-  std::vector<std::string> targets = {"top_queries-*"};
-  for (const jobs::Search& search : searches) {
-    std::istringstream names(search.target);
-    for (std::string name; std::getline(names, name, ',');) targets.push_back(name);
-  }
-  std::ranges::sort(targets);
-  targets.erase(std::ranges::unique(targets).begin(), targets.end());
   return rollout::RehearsalRequest{.to_version = request.to_version(),
                                    .image = request.image(),
                                    .host = request.host(),
                                    .indices = {request.indices().begin(), request.indices().end()},
                                    .sample = request.sample() == 0 ? kSample : request.sample(),
                                    .all_indices = request.all_indices(),
-                                   .compare = compare,
-                                   .targets = targets};
-}
-
-// The named one, or the newest whole one. It has no name if there is none.
-StatusOr<rollout::SnapshotView> ChooseSnapshot(ClusterAtHand& cluster, const std::string& name) {
-  if (!name.empty()) return FindSnapshot(cluster, name);
-  DROVER_ASSIGN_OR_RETURN(const auto own, cluster.api->GetRepository(cluster.repository()));
-  if (!own.exists) return rollout::SnapshotView();
-  DROVER_ASSIGN_OR_RETURN(const auto all,
-                          opensearch::ListAllSnapshots(*cluster.api, cluster.repository()));
-  const rollout::SnapshotView* newest = nullptr;
-  for (const rollout::SnapshotView& snapshot : all.snapshots) {
-    if (!rollout::IsWhole(snapshot)) continue;
-    if (newest == nullptr || snapshot.ended_at >= newest->ended_at) newest = &snapshot;
-  }
-  return newest != nullptr ? *newest : rollout::SnapshotView();
+                                   .compare = compare};
 }
 
 // Of the cluster, before anything of a rehearsal is decided.
 struct AtHand {
   rollout::ClusterSpec spec;
   rollout::World world;
+  std::shared_ptr<opensearch::ClusterApi> api;
   bool on_copy = false;
   rollout::RepositoryView repository;
-  rollout::SnapshotView snapshot;  // without a name if there is none
+  rollout::SnapshotView snapshot;
 };
 
-StatusOr<AtHand> Look(const jobs::Parts& parts, const pb::RehearseRequest& request) {
+// Reads the target as an upgrade does: it may be a vendor's tag, or need the running tag's suffix.
+Status ResolveTarget(fleet::Agents& agents, const AtHand& at, rollout::RehearsalRequest& wanted) {
+  if (!wanted.image.empty() || at.spec.service || !rollout::ParseVersion(wanted.to_version))
+    return OkStatus();
+  rollout::PlanRequest upgrade;
+  upgrade.to_version = wanted.to_version;
+  DROVER_ASSIGN_OR_RETURN(const auto exact,
+                          driver::MakeTargetExact(agents, upgrade, at.spec, at.world));
+  if (!exact.request.to_version.empty()) wanted.to_version = exact.request.to_version;
+  wanted.image = exact.request.image;
+  return OkStatus();
+}
+
+void ReadNeeds(const AtHand& at, const std::vector<jobs::Search>& searches,
+               rollout::RehearsalRequest& wanted) {
+  wanted.config_directories = jobs::ReadConfigDirectories(*at.api);
+  wanted.kinds = jobs::ReadIndexKinds(*at.api, at.world.cluster.indices);
+  std::set<std::string> asked;
+  for (const jobs::Search& search : searches) {
+    const opensearch::WireRequest request = jobs::IndexesRequest(search);
+    if (at.on_copy || !asked.insert(request.path).second) continue;
+    // The comparison asks again, and reports a failure.
+    if (auto names = jobs::IndexesIn(search, at.api->Read(request)); names.ok())
+      wanted.searched.merge(*names);
+  }
+}
+
+// The newest that has what is needed, or else a new one. Older clients have not asked for a new
+// one, and get the newest whole one instead.
+Status ChooseSnapshot(ClusterAtHand& cluster, rollout::RehearsalRequest& wanted, bool may_take,
+                      AtHand& at) {
+  DROVER_ASSIGN_OR_RETURN(at.repository, cluster.api->GetRepository(cluster.repository()));
+  opensearch::AllSnapshots all;
+  if (at.repository.exists) {
+    DROVER_ASSIGN_OR_RETURN(all, opensearch::ListAllSnapshots(*cluster.api, cluster.repository()));
+  }
+  std::ranges::sort(all.snapshots, std::greater(), &rollout::SnapshotView::ended_at);
+  auto found = std::ranges::find_if(all.snapshots, [&](const rollout::SnapshotView& one) {
+    return rollout::HasWhatIsNeeded(one, wanted, at.world.cluster);
+  });
+  if (found == all.snapshots.end() && !may_take)
+    found = std::ranges::find_if(all.snapshots, rollout::IsWhole);
+  if (found != all.snapshots.end()) {
+    at.snapshot = *found;
+    return OkStatus();
+  }
+  if (!may_take) {
+    return FailedPrecondition(
+        "repository " + cluster.repository() +
+        " has no successful snapshot to rehearse with; take one first: drover snapshot create " +
+        at.spec.name);
+  }
+  // It is planned with first, so that a refusal takes none.
+  wanted.snapshot = SnapshotChoice::kToBeTaken;
+  at.snapshot.name = "new";
+  at.snapshot.ended_at = Time::max();
+  for (const rollout::IndexView& index : at.world.cluster.indices)
+    at.snapshot.indices.push_back(index.name);
+  return OkStatus();
+}
+
+// Also completes `wanted`.
+StatusOr<AtHand> Look(const jobs::Parts& parts, const pb::RehearseRequest& request,
+                      const std::vector<jobs::Search>& searches,
+                      rollout::RehearsalRequest& wanted) {
   AtHand at;
   DROVER_ASSIGN_OR_RETURN(const auto record, parts.clusters->GetCluster(request.cluster()));
   DROVER_ASSIGN_OR_RETURN(at.spec, parts.parse_cluster_file(record.file, request.cluster()));
   DROVER_ASSIGN_OR_RETURN(at.world, parts.coordinator->Observe(request.cluster()));
   if (!at.world.cluster_error.empty()) return Unavailable(at.world.cluster_error);
+  DROVER_ASSIGN_OR_RETURN(at.api, parts.cluster_api(at.spec));
+  DROVER_RETURN_IF_ERROR(ResolveTarget(*parts.agents, at, wanted));
   const bool may_copy = request.compare() && request.snapshot().empty();
   at.on_copy = may_copy && rollout::CanRehearseOnCopy(at.spec, at.world);
+  ReadNeeds(at, searches, wanted);
   if (at.on_copy) return at;
   StatusOr<ClusterAtHand> cluster = OpenCluster(parts, request.cluster());
   if (!cluster.ok() && may_copy && !at.spec.service && at.world.cluster.nodes.size() == 1)
     return Annotate(cluster.status(), "only a newer drover-agent can rehearse without a snapshot");
   DROVER_RETURN_IF_ERROR(cluster.status());
-  DROVER_ASSIGN_OR_RETURN(at.snapshot, ChooseSnapshot(*cluster, request.snapshot()));
-  if (at.snapshot.name.empty()) {
-    if (request.compare()) return at;
-    return FailedPrecondition(
-        "repository " + cluster->repository() +
-        " has no successful snapshot to rehearse with; take one first: drover snapshot create " +
-        at.spec.name);
+  if (request.snapshot().empty()) {
+    DROVER_RETURN_IF_ERROR(ChooseSnapshot(*cluster, wanted, request.compare(), at));
+    if (wanted.snapshot == SnapshotChoice::kToBeTaken) return at;
+  } else {
+    DROVER_ASSIGN_OR_RETURN(at.snapshot, FindSnapshot(*cluster, request.snapshot()));
   }
   // It may be the one that an upgrade has for itself.
   DROVER_ASSIGN_OR_RETURN(at.repository, cluster->api->GetRepository(at.snapshot.repository));
@@ -134,6 +179,7 @@ class SnapshotThenRehearsal final : public jobs::Source<pb::RehearseResponse> {
     jobs::Found found = snapshot_->Find(&progress);
     if (found.what == jobs::Found::What::kMessage) {
       message->set_text("taking snapshot " + name_ + ", which stays in the repository");
+      message->set_taken_snapshot(name_);
       if (std::exchange(has_told_, true)) message->set_detail(true);
     }
     if (found.what != jobs::Found::What::kEnd || !found.status.ok()) return found;
@@ -198,13 +244,14 @@ RehearsalService::Made RehearsalService::SnapshotFirst(const Caller& caller,
   return std::make_unique<SnapshotThenRehearsal>(
       request.snapshot(), std::move(snapshot), std::move(lock),
       [this, caller, request, weak = std::weak_ptr(stream)](Lock& held) {
-        return Plan(caller, request, held, weak.lock());
+        return Plan(caller, request, held, weak.lock(), /*has_taken_snapshot=*/true);
       });
 }
 
 RehearsalService::Made RehearsalService::Plan(const Caller& caller,
                                               const pb::RehearseRequest& request, Lock& lock,
-                                              const std::shared_ptr<Stream>& stream) {
+                                              const std::shared_ptr<Stream>& stream,
+                                              bool has_taken_snapshot) {
   const std::string id = crypto::RandomHex(4);
   DROVER_ASSIGN_OR_RETURN(std::vector<jobs::Search> searches, GivenSearches(request));
   DROVER_ASSIGN_OR_RETURN(auto wanted, WantedBy(caller, request, searches));
@@ -213,13 +260,11 @@ RehearsalService::Made RehearsalService::Plan(const Caller& caller,
     stream->Stop(jobs::RehearsalRefusal(status, host));
     return status;
   };
-  const StatusOr<AtHand> at = Look(parts_, request);
+  if (!request.snapshot().empty())
+    wanted.snapshot = has_taken_snapshot ? SnapshotChoice::kJustTaken : SnapshotChoice::kNamed;
+  const StatusOr<AtHand> at = Look(parts_, request, searches, wanted);
   if (at.status().code() == StatusCode::kFailedPrecondition) return refuse(at.status(), "");
   if (!at.ok()) return at.status();
-  if (!at->on_copy && at->snapshot.name.empty())
-    return SnapshotFirst(caller, request, lock, stream);
-  DROVER_ASSIGN_OR_RETURN(const auto api, parts_.cluster_api(at->spec));
-  wanted.config_directories = jobs::ReadConfigDirectories(*api);
   auto planned = at->on_copy ? rollout::PlanRehearsalOnCopy(id, wanted, at->spec, at->world)
                              : rollout::PlanRehearsal(id, wanted, at->spec, at->snapshot,
                                                       at->repository, at->world);
@@ -229,8 +274,10 @@ RehearsalService::Made RehearsalService::Plan(const Caller& caller,
     plan.left_out.emplace_back("No search or write was compared: that requires the admin role.");
   if (const Status allowed = AskHost(*parts_.agents, plan); !allowed.ok())
     return refuse(allowed, plan.host);
+  if (wanted.snapshot == SnapshotChoice::kToBeTaken)
+    return SnapshotFirst(caller, request, lock, stream);
   // The copy then has less of the translog to replay.
-  if (plan.IsOnCopy()) api->Flush().IgnoreError();
+  if (plan.IsOnCopy()) at->api->Flush().IgnoreError();
   rollout::Record begin = EventOf(
       "rehearsal.begin",
       caller.name + " rehearses " + plan.version + " for cluster " + plan.cluster + " on host " +
@@ -252,13 +299,14 @@ RehearsalService::Made RehearsalService::Plan(const Caller& caller,
   };
   return std::make_unique<jobs::RehearsalRun>(
       std::move(host), parts_.rehearsal_node,
-      jobs::RehearsalRun::Order{.plan = plan,
-                                .keep = request.keep(),
-                                .ended = ended,
-                                .wants_comparison = request.compare(),
-                                .full_copy = request.full_copy(),
-                                .searches = std::move(searches),
-                                .now = parts_.clock->Now()},
+      jobs::RehearsalRun::Order{
+          .plan = plan,
+          .keep = request.keep(),
+          .ended = ended,
+          .wants_comparison = request.compare(),
+          .full_copy = request.full_copy(),
+          .searches = {std::move(searches),
+                       plan.IsOnCopy() ? parts_.clock->Now() : plan.snapshot.started_at, at->api}},
       std::move(lock), limits_, later);
 }
 

@@ -30,7 +30,7 @@ class RehearsalService final : public Service {
   // Looks at everything, and refuses what cannot be rehearsed. The result may first take a
   // snapshot.
   Made Plan(const Caller& caller, const pb::RehearseRequest& request, Lock& lock,
-            const std::shared_ptr<Stream>& stream);
+            const std::shared_ptr<Stream>& stream, bool has_taken_snapshot = false);
   Made SnapshotFirst(const Caller& caller, pb::RehearseRequest request, Lock& lock,
                      const std::shared_ptr<Stream>& stream);
 

@@ -140,7 +140,14 @@ std::string UpgradeCommand(const PlanArgs& args) {
   if (args.leave_failed) command += " --leave-failed";
   if (args.unattended) command += " --unattended";
   if (args.rehearse) command += " --rehearse";
-  if (!args.searches.name.empty()) command += " --searches " + ShellWord(args.searches.name);
+  const RehearsalArgs& rehearsal = args.rehearsal;
+  command += printed::Option("--searches", rehearsal.searches.name) +
+             printed::Option("--host", rehearsal.host) +
+             printed::Option("--snapshot", rehearsal.snapshot) +
+             printed::Option("--indices", Joined(rehearsal.indices, ","));
+  if (rehearsal.sample != RehearsalArgs::kDefaultSample)
+    command += " --sample " + std::to_string(rehearsal.sample);
+  if (rehearsal.all) command += " --all-indices";
   if (!args.min_healthy_time.empty()) command += " --min-healthy-time " + args.min_healthy_time;
   if (!args.min_release_age.empty()) command += " --min-release-age " + args.min_release_age;
   if (args.accept_downtime) command += " --accept-downtime";

@@ -25,6 +25,17 @@ struct ResticArgs {
   bool given() const { return !repository.empty() || !password_file.empty(); }
 };
 
+// The options that `rehearse` and `upgrade --rehearse` share.
+struct RehearsalArgs {
+  static constexpr uint32_t kDefaultSample = 2;
+  SearchFile searches;
+  std::string host, snapshot;
+  std::vector<std::string> indices;
+  uint32_t sample = kDefaultSample;
+  bool all = false;
+  bool keep = false;
+};
+
 struct PlanArgs {
   v1::RolloutKind kind = v1::ROLLOUT_KIND_UPGRADE;
   std::string cluster;
@@ -46,7 +57,7 @@ struct PlanArgs {
   bool leave_failed = false;
   bool move_data = false;
   bool rehearse = false;
-  SearchFile searches;
+  RehearsalArgs rehearsal;
   bool unattended = false;
   bool offline = false;          // with `unattended`: the images on the hosts are all that there is
   std::string min_release_age;   // as typed

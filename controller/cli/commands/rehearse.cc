@@ -20,13 +20,8 @@
 namespace drover::cli {
 namespace {
 
-struct RehearseArgs {
-  std::string cluster, to, image, host, snapshot;
-  std::vector<std::string> indices;
-  SearchFile searches;
-  uint32_t sample = 2;
-  bool all = false;
-  bool keep = false;
+struct RehearseArgs : RehearsalArgs {
+  std::string cluster, to, image;
   bool yes = false;
   std::string waive_reason;
 };
@@ -83,11 +78,10 @@ Exit RunRehearsal(Session& session, const RehearseArgs& args, v1::RehearseRespon
   if (!all.place().has_current_version() && comparison.left_out().empty())
     comparison.add_left_out("No search or write was compared: upgrade drover-controller.");
   if (const auto& lines = args.searches.skipped_lines; !lines.empty()) {
-    comparison.add_left_out(
-        (lines.size() == 1
-             ? "Skipped in " + args.searches.name + ", because it is no search: line "
-             : "Skipped in " + args.searches.name + ", because they are no searches: lines ") +
-        Joined(lines, ", ") + ".");
+    comparison.add_left_out("Not sent from " + args.searches.name +
+                            (lines.size() == 1 ? ", because it is not a search: line "
+                                               : ", because they are not searches: lines ") +
+                            Joined(lines, ", ") + ".");
   }
   return Exit::kOk;
 }
@@ -97,6 +91,29 @@ void AimAtTarget(const v1::Plan& plan, RehearseArgs& args) {
   args.to = plan.final_version().empty() ? plan.to_version() : plan.final_version();
   if (plan.final_version().empty() && !plan.members().empty())
     args.image = plan.members(0).to_image();
+}
+
+// What the rehearsal has left, and what the owner can do about a difference.
+void SayWhatFollows(Session& session, const RehearseArgs& args, const v1::RehearseResponse& all) {
+  const std::string container = Sanitize(all.place().container());
+  if (all.has_taken_snapshot()) {
+    session.Say("The new snapshot stays. To delete it: drover snapshot delete " + args.cluster +
+                " " + Sanitize(all.taken_snapshot()));
+  }
+  if (args.keep) {
+    session.Say("The temporary node is kept on host " + Sanitize(all.place().host()) +
+                ", until another rehearsal starts there or its agent restarts.");
+    session.Say("  To query it there: docker exec " + container + " curl -s localhost:9200");
+    session.Say("  To remove it: docker rm -f -v " + container);
+  }
+  if (!HasDifferences(all)) return;
+  session.Say(
+      "Next: adapt these searches or reindex their indexes, and rehearse again. For known causes, "
+      "see docs/reference/versions.md.");
+  if (!args.keep)
+    session.Say(
+        "To query the new version yourself, add --keep. -o json has the body of each search that "
+        "Drover made.");
 }
 
 Exit Rehearse(Session& session, const RehearseArgs& given) {
@@ -127,20 +144,12 @@ Exit Rehearse(Session& session, const RehearseArgs& given) {
     all.set_verdict(v1::REHEARSAL_VERDICT_FAILED);
   const Exit shown = session.Show(all, RenderRehearsal(all, args.searches.name, session.OutView()));
   if (shown != Exit::kOk) return shown;
-  if (args.keep) {
-    if (all.place().copy()) {
-      session.Say("the node has no network; to query it: docker exec " +
-                  Sanitize(all.place().container()) + " curl -s localhost:9200");
-    }
-    session.Say("the container is kept until the agent on " + Sanitize(all.place().host()) +
-                " restarts or another rehearsal starts there; to remove it now, run on that host: "
-                "docker rm -f -v " +
-                Sanitize(all.place().container()));
-  }
+  SayWhatFollows(session, args, all);
   const bool passed = all.verdict() == v1::REHEARSAL_VERDICT_PASSED;
-  session.Say((passed ? "passed: " : "failed: ") + RehearsalInWords(all) +
-                  (passed ? "" : "; nothing in the cluster was changed"),
-              passed ? Tone::kGood : Tone::kBad);
+  session.Say(
+      (passed ? "passed: " : "failed: ") + RehearsalInWords(all) +
+          (passed || all.has_taken_snapshot() ? "" : "; nothing in the cluster was changed"),
+      passed ? Tone::kGood : Tone::kBad);
   return passed ? Exit::kOk : Exit::kRefused;
 }
 
@@ -155,8 +164,34 @@ ArgOption* AddSearches(ArgParser* sub, SearchFile& file) {
             file = *std::move(read);
             return "";
           },
-          "Also compare the searches in this file, as Dev Tools saves them or as for _msearch")
+          "Also compare the searches in this file, from Dev Tools, an .http file, curl commands or "
+          "_msearch")
       ->type_name("FILE");
+}
+
+void AddRehearsalOptions(ArgParser* sub, RehearsalArgs& args) {
+  AddSearches(sub, args.searches);
+  sub->add_option("--host", args.host,
+                  "Host to rehearse on (default: the one with the most free resources)")
+      ->type_name("HOST");
+  sub->add_option("--snapshot", args.snapshot,
+                  "Rehearse on this snapshot (default: a copy of a single node, or else a recent "
+                  "or new snapshot)")
+      ->type_name("SNAPSHOT");
+  auto* const indices =
+      sub->add_option("--indices", args.indices, "Comma-separated indexes to rehearse")
+          ->type_name("INDEX")
+          ->delimiter(',');
+  auto* const sample = sub->add_option("--sample", args.sample,
+                                       "With a snapshot: rehearse at least this many indexes of "
+                                       "each creation version (default 2)")
+                           ->InRange(1, 1000);
+  auto* const all =
+      sub->add_flag("--all-indices", args.all, "With a snapshot: rehearse all indexes");
+  indices->excludes(sample);
+  indices->excludes(all);
+  sample->excludes(all);
+  sub->add_flag("--keep", args.keep, "Keep the rehearsal's temporary node for inspection");
 }
 
 int64_t MajorOf(const std::string& version) { return std::strtoll(version.c_str(), nullptr, 10); }
@@ -166,22 +201,21 @@ int64_t MajorOf(const std::string& version) { return std::strtoll(version.c_str(
 std::optional<Exit> RehearseFirst(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   if (!args.rehearse) return std::nullopt;
   const bool is_waived = std::ranges::count(args.waive.checks, kRehearsalWaiver) > 0;
-  RehearseArgs rehearsal;
-  rehearsal.cluster = plan.cluster();
-  rehearsal.image = args.image;
-  rehearsal.searches = args.searches;
-  rehearsal.yes = args.yes;
-  if (is_waived) rehearsal.waive_reason = args.waive.reason;
+  RehearseArgs rehearsal{args.rehearsal, plan.cluster(), "",
+                         args.image,     args.yes,       is_waived ? args.waive.reason : ""};
   AimAtTarget(plan, rehearsal);
   session.Say("");
   v1::RehearseResponse all;
   const Exit ran = RunRehearsal(session, rehearsal, all);
   if (ran == Exit::kAborted) return ran;
   if (ran == Exit::kOk) {
-    session.Explain(RenderRehearsal(all, args.searches.name,
+    session.Explain(RenderRehearsal(all, rehearsal.searches.name,
                                     session.is_table() ? session.OutView() : session.ErrView()));
-    if (all.verdict() == v1::REHEARSAL_VERDICT_PASSED && all.place().has_current_version())
+    SayWhatFollows(session, rehearsal, all);
+    if (all.verdict() == v1::REHEARSAL_VERDICT_PASSED && all.place().has_current_version()) {
+      session.Say("passed: " + RehearsalInWords(all), Tone::kGood);
       return std::nullopt;
+    }
   }
   const std::string why = ran == Exit::kOk
                               ? "in the rehearsal, " + RehearsalInWords(all)
@@ -191,8 +225,15 @@ std::optional<Exit> RehearseFirst(Session& session, const PlanArgs& args, const 
     session.Say("waived: " + why, Tone::kWarn);
     return std::nullopt;
   }
-  session.Fail("refused: " + why + "; nothing was changed. To upgrade anyway, add --waive " +
-               kRehearsalWaiver + (args.waive.reason.empty() ? " --reason TEXT" : ""));
+  const std::string refusal =
+      "refused: " + why + "; the upgrade has not started. To upgrade anyway, add --waive " +
+      kRehearsalWaiver + (args.waive.reason.empty() ? " --reason TEXT" : "");
+  // An unattended run prints it as its last line.
+  if (args.unattended) {
+    session.set_last_error(refusal);
+  } else {
+    session.Fail(refusal);
+  }
   return Exit::kRefused;
 }
 
@@ -211,7 +252,10 @@ Lines PlanLinesFor(const PlanArgs& args, const v1::Plan& plan, const View& view)
       minor(from) == minor(to))
     return lines;
   std::string image = args.image;
-  if (args.from_files && !reaches_end) image = plan.members(0).to_image();
+  // A vendor's tag does not follow from the version.
+  if (const std::string& planned = plan.members(0).to_image();
+      !reaches_end && (args.from_files || planned.find(to) == std::string::npos))
+    image = planned;
   AppendPlanRow(lines, "Rehearse",
                 "to compare your searches first: drover rehearse " + plan.cluster() + " --to " +
                     to + (image.empty() ? "" : " --image " + ShellWord(image)),
@@ -223,7 +267,10 @@ void AddRehearseFirst(ArgParser* sub, PlanArgs& args) {
   ArgOption* const rehearse =
       sub->add_flag("--rehearse", args.rehearse,
                     "Rehearse first, and refuse the upgrade if a search or write differs");
-  AddSearches(sub, args.searches)->needs(rehearse);
+  AddRehearsalOptions(sub, args.rehearsal);
+  for (const char* name :
+       {"--searches", "--host", "--snapshot", "--indices", "--sample", "--all-indices", "--keep"})
+    sub->get_option(name)->needs(rehearse);
 }
 
 void AddRehearsals(ArgParser& app, Command& selected) {
@@ -235,32 +282,10 @@ void AddRehearsals(ArgParser& app, Command& selected) {
                   "Target version, or the newest in a range: 3.8, 3, patch or latest")
       ->type_name("VERSION")
       ->required();
-  AddSearches(sub, args->searches);
   sub->add_option("--image", args->image,
                   "Target image (default: the current image with a new tag)")
       ->type_name("REF");
-  sub->add_option("--host", args->host,
-                  "Cluster host to run on (default: the one with the most free resources)")
-      ->type_name("HOST");
-  sub->add_option(
-         "--snapshot", args->snapshot,
-         "Use this snapshot (default: a copy of a single node, or else the latest snapshot)")
-      ->type_name("SNAPSHOT");
-  auto* const indices =
-      sub->add_option("--indices", args->indices, "Comma-separated indexes to rehearse")
-          ->type_name("INDEX")
-          ->delimiter(',');
-  auto* const sample =
-      sub->add_option(
-             "--sample", args->sample,
-             "With a snapshot: indexes of each kind to restore, smallest first (default 2)")
-          ->InRange(1, 1000);
-  auto* const all =
-      sub->add_flag("--all-indices", args->all, "With a snapshot: restore all indexes");
-  indices->excludes(sample);
-  indices->excludes(all);
-  sample->excludes(all);
-  sub->add_flag("--keep", args->keep, "Keep the temporary node for inspection");
+  AddRehearsalOptions(sub, *args);
   sub->add_flag("-y,--yes", args->yes, "Do not ask before a full copy of the data");
   OnRun(sub, selected, args, &Rehearse);
   Declare(sub, selected, {.path = local::PathUse::kProject});

@@ -9,7 +9,7 @@
 
 namespace drover::cli {
 
-// --rehearse and --searches.
+// --rehearse and the options of a rehearsal.
 void AddRehearseFirst(ArgParser* sub, PlanArgs& args);
 
 // Rehearses the plan's target if `args` ask for that. No value: the upgrade may start.

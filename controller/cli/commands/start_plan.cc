@@ -43,7 +43,9 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
       verb + " " + plan.cluster() + (versions.empty() ? "" : " " + versions) + hops;
   if (!session.Confirm("\n" + (session.is_short() && !is_way ? "Start" : what) + " now?",
                        args.yes)) {
-    session.Say("not started: nothing was changed; to start it later: " +
+    // A rehearsal may have taken a snapshot.
+    session.Say(std::string(args.rehearse ? "not started" : "not started: nothing was changed") +
+                "; to start it later: " +
                 (args.backup_only || args.restic.given() ? "run the same command again"
                  : is_way                                ? UpgradeCommand(args)
                                                          : "drover apply " + plan.id()));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iomanip>
 #include <map>
+#include <set>
 #include <sstream>
 
 #include "common/base/words.h"
@@ -66,6 +67,41 @@ void AppendRequests(Lines& out, const v1::RehearsalComparison& comparison,
                      " more; -v or -o json shows all");
 }
 
+void AppendOtherIndexes(Lines& out, const v1::RehearseResponse& all, const View& view) {
+  std::map<std::string, std::vector<std::string>> by_reason;
+  for (const v1::LeftIndex& index : all.not_compared())
+    by_reason[index.reason()].push_back(index.name());
+  if (!by_reason.empty()) out.emplace_back("Indexes that were not compared:", Tone::kBold);
+  for (const auto& [reason, names] : by_reason) {
+    AppendWrapped(out, Sanitize(view.verbose ? ListInWords(names) : NearestInWords(names, "")), 2,
+                  Tone::kPlain, view);
+    AppendText(out, reason, view);
+  }
+}
+
+// "; not compared: 2 indexes and 1 search"
+std::string NotComparedInWords(const v1::RehearseResponse& all) {
+  const int indexes = all.not_compared_size() + all.place().left_alone_size();
+  const size_t searches = CountOf(all.comparison().searches(), v1::COMPARISON_RESULT_NOT_COMPARED);
+  const size_t writes = CountOf(all.comparison().writes(), v1::COMPARISON_RESULT_NOT_COMPARED);
+  std::vector<std::string> parts;
+  if (indexes > 0) parts.push_back(IndexCount(indexes));
+  if (searches > 0) parts.push_back(SearchCount(searches));
+  if (writes > 0) parts.push_back(Count(writes, "write"));
+  return parts.empty() ? "" : "; not compared: " + ListInWords(parts);
+}
+
+void AppendFindings(Lines& out, const v1::RehearseResponse& all, bool incomplete,
+                    const View& view) {
+  for (const v1::RehearsalFinding& finding : all.findings()) {
+    if (finding.incomplete() != incomplete) continue;
+    out.push_back(finding.fails() ? Line("✖ " + Sanitize(finding.subject()), Tone::kBad)
+                                  : Line("! " + Sanitize(finding.subject()), Tone::kWarn));
+    AppendText(out, finding.text(), view);
+    AppendRemedy(out, finding.remedy(), view);
+  }
+}
+
 std::string ComparedInWords(const v1::RehearsalComparison& comparison, const std::string& file) {
   std::map<v1::SearchSource, size_t> counts;
   for (const v1::ComparedRequest& one : comparison.searches())
@@ -81,7 +117,7 @@ std::string ComparedInWords(const v1::RehearsalComparison& comparison, const std
                             CountOf(comparison.writes(), v1::COMPARISON_RESULT_NOT_COMPARED),
                         "write"));
   return "Compared: " + ListInWords(parts) + "." +
-         (has_records ? "" : " Query Insights has recorded none.") +
+         (comparison.no_records() ? " Query Insights has recorded none." : "") +
          (file.empty() ? " To compare your application's searches, add --searches FILE." : "");
 }
 
@@ -97,8 +133,10 @@ void AppendComparison(Lines& out, const v1::RehearseResponse& all, const std::st
     AppendRequests(out, comparison, result, view);
   };
   // Otherwise the findings say why nothing was compared.
-  if (!all.indexes().empty() && !all.place().current_version().empty() &&
-      std::ranges::count(all.findings(), "node", &v1::RehearsalFinding::subject) == 0) {
+  if (HasDifferences(all) || (!all.indexes().empty() && !all.place().current_version().empty() &&
+                              std::ranges::none_of(all.findings(), [](const auto& one) {
+                                return one.fails() && one.subject() == "node";
+                              }))) {
     list("Different on " + Sanitize(all.place().version()) + ":", v1::COMPARISON_RESULT_DIFFERENT);
     if (comparison.score_factor() > 0) {
       say("Scores change, typically by a factor of " +
@@ -146,6 +184,12 @@ Lines RenderRehearsalStep(const std::string& cluster, const v1::RehearseResponse
   return out;
 }
 
+bool HasDifferences(const v1::RehearseResponse& all) {
+  return CountOf(all.comparison().searches(), v1::COMPARISON_RESULT_DIFFERENT) +
+             CountOf(all.comparison().writes(), v1::COMPARISON_RESULT_DIFFERENT) >
+         0;
+}
+
 std::string RehearsalInWords(const v1::RehearseResponse& all) {
   const std::string version = Sanitize(all.place().version());
   const v1::RehearsalComparison& comparison = all.comparison();
@@ -153,15 +197,21 @@ std::string RehearsalInWords(const v1::RehearseResponse& all) {
       std::ranges::count(all.indexes(), v1::REHEARSAL_VERDICT_FAILED, &v1::RehearsedIndex::verdict);
   if (failed > 0) return version + " could not open " + IndexCount(static_cast<int>(failed));
   const auto finding = std::ranges::find(all.findings(), true, &v1::RehearsalFinding::fails);
-  if (finding != all.findings().end())
-    return Sanitize(finding->subject() + ": " +
-                    finding->text().substr(0, finding->text().find('\n')));
+  if (finding != all.findings().end() && !(finding->incomplete() && HasDifferences(all))) {
+    return Sanitize((finding->incomplete() ? "not enough was compared (" + finding->subject() + ")"
+                                           : finding->subject()) +
+                    ": " + finding->text().substr(0, finding->text().find('\n')));
+  }
   const size_t differing = CountOf(comparison.searches(), v1::COMPARISON_RESULT_DIFFERENT);
   const size_t compared = differing + CountOf(comparison.searches(), v1::COMPARISON_RESULT_SAME);
   std::vector<std::string> parts;
-  if (const size_t rejected = CountOf(comparison.writes(), v1::COMPARISON_RESULT_DIFFERENT);
-      rejected > 0)
-    parts.push_back(version + " rejects writes to " + IndexCount(static_cast<int>(rejected)));
+  std::set<std::string> rejecting;
+  for (const v1::ComparedRequest& write : comparison.writes()) {
+    if (write.result() == v1::COMPARISON_RESULT_DIFFERENT) rejecting.insert(write.index());
+  }
+  if (!rejecting.empty())
+    parts.push_back(version + " rejects writes to " +
+                    IndexCount(static_cast<int>(rejecting.size())));
   if (differing > 0) {
     parts.push_back(std::to_string(differing) + " of " + SearchCount(compared) +
                     (differing == 1 ? " differs on " : " differ on ") + version);
@@ -174,8 +224,9 @@ std::string RehearsalInWords(const v1::RehearseResponse& all) {
   return opens +
          (CountOf(comparison.writes(), v1::COMPARISON_RESULT_SAME) > 0 ? " and accepts writes"
                                                                        : "") +
-         (compared == 0 ? "; there was nothing to search"
-                        : "; " + SearchCount(compared) + " gave the same results");
+         (compared == 0 ? "; no search was compared"
+                        : "; " + SearchCount(compared) + " gave the same results") +
+         NotComparedInWords(all);
 }
 
 Lines RenderRehearsal(const v1::RehearseResponse& all, const std::string& file, const View& view) {
@@ -202,13 +253,10 @@ Lines RenderRehearsal(const v1::RehearseResponse& all, const std::string& file, 
     AppendText(out, index.text(), view);
     AppendRemedy(out, index.remedy(), view);
   }
-  for (const v1::RehearsalFinding& finding : all.findings()) {
-    out.push_back(finding.fails() ? Line("✖ " + Sanitize(finding.subject()), Tone::kBad)
-                                  : Line("! " + Sanitize(finding.subject()), Tone::kWarn));
-    AppendText(out, finding.text(), view);
-    AppendRemedy(out, finding.remedy(), view);
-  }
+  AppendFindings(out, all, /*incomplete=*/false, view);
+  AppendOtherIndexes(out, all, view);
   AppendComparison(out, all, file, view);
+  AppendFindings(out, all, /*incomplete=*/true, view);
   return out;
 }
 

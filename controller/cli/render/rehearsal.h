@@ -14,6 +14,9 @@ Lines RenderRehearsalStep(const std::string& cluster, const v1::RehearseResponse
 // All messages, merged. `file` has the given searches, if there are any.
 Lines RenderRehearsal(const v1::RehearseResponse& all, const std::string& file, const View& view);
 
+// Whether a search or a write differs.
+bool HasDifferences(const v1::RehearseResponse& all);
+
 // The result in one clause.
 std::string RehearsalInWords(const v1::RehearseResponse& all);
 

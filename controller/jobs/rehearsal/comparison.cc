@@ -1,12 +1,12 @@
 #include "controller/jobs/rehearsal/comparison.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
-#include <functional>
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "controller/jobs/rehearsal/search_results.h"
-#include "controller/opensearch/http/rest_client.h"
+#include "controller/jobs/rehearsal/live_cluster.h"
 #include "controller/opensearch/parse/json_access.h"
 
 namespace drover::jobs {
@@ -14,36 +14,15 @@ namespace {
 
 using nlohmann::json;
 using opensearch::At;
-using opensearch::Escape;
-using opensearch::Text;
+using opensearch::ParseJson;
 using opensearch::WireAnswer;
 
 constexpr Millis kCurrentTimeout{20'000};
 constexpr Millis kTargetTimeout{60'000};
 constexpr Millis kRecordingLimit{600'000};
-constexpr size_t kMostGenerated = 500;
-constexpr size_t kMostRecorded = 200;
-constexpr char kInsightsPrefix[] = "top_queries-";
-
-// The search is at fault, not the node or its host.
-bool IsOfRequest(const Status& status) {
-  return status.code() == StatusCode::kDeadlineExceeded ||
-         status.code() == StatusCode::kResourceExhausted;
-}
-
-std::string RequestFault(const Status& status, Millis timeout) {
-  return status.code() == StatusCode::kDeadlineExceeded
-             ? "gives no answer within " + FormatDuration(timeout)
-             : "gives more than 1 MiB of results";
-}
-
-// Null if the request fails.
-StatusOr<json> Get(opensearch::Transport& node, const std::string& path) {
-  const StatusOr<WireAnswer> answer = node.Send({"GET", path, "", kTargetTimeout});
-  if (IsOfRequest(answer.status())) return json();
-  if (!answer.ok()) return answer.status();
-  return answer->status < 300 ? opensearch::ParseJson(answer->body) : json();
-}
+constexpr size_t kMostGenerated = 2000;
+constexpr size_t kMostStoredBytes = size_t{64} << 20;
+constexpr char kNoMemory[] = "the temporary node has too little memory for it";
 
 void Conclude(pb::ComparedRequest& outcome, pb::ComparisonResult result, const std::string& text) {
   outcome.set_result(result);
@@ -54,240 +33,340 @@ void Skip(pb::ComparedRequest& outcome, const std::string& why) {
   Conclude(outcome, pb::COMPARISON_RESULT_NOT_COMPARED, why);
 }
 
+bool HasResult(const pb::ComparedRequest& outcome) {
+  return outcome.result() != pb::COMPARISON_RESULT_UNSPECIFIED;
+}
+
+bool HasMinScore(const Search& search) {
+  return (search.parameters + search.body).find("min_score") != std::string::npos;
+}
+
 }  // namespace
 
-Comparison::Comparison(const std::vector<Search>& given, Time now) : now_(now) {
-  for (const Search& search : given) entries_.push_back(EntryOf(search, pb::SEARCH_SOURCE_GIVEN));
+struct Comparison::Answer {
+  json summary = {};           // null if the whole search has failed
+  std::string failure = {};    // "fails with 400 …", also if only some shards have
+  bool is_over_limit = false;  // of time, size or memory
+  bool lacks_memory = false;
+};
+
+Comparison::Comparison(const Input& input, const rollout::RehearsalPlan& plan,
+                       const IndexResults& indexes)
+    : now_(input.now), live_(input.live), plan_(plan), indexes_(indexes) {
+  for (const Search& search : input.given) Add({search, search.target}, pb::SEARCH_SOURCE_GIVEN);
 }
 
-Comparison::Entry Comparison::EntryOf(Search search, pb::SearchSource source) const {
-  FixTime(std::chrono::duration_cast<Millis>(now_.time_since_epoch()).count(), &search);
+void Comparison::Add(const CollectedSearch& collected, pb::SearchSource source) {
+  static const RE2 remote(R"((^|,)[\w*.-]+(:|%3A))");
   pb::ComparedRequest outcome;
-  outcome.set_name(search.name);
+  outcome.set_name(collected.search.name);
   outcome.set_source(source);
-  outcome.set_index(search.target.empty() ? "_all" : search.target);
-  return {std::move(search), outcome};
-}
-
-Status Comparison::AddIndex(const std::string& index, const std::string& name_on_node) {
-  // These belong to plugins.
-  if ((index.starts_with('.') && !index.starts_with(".ds-")) || index.starts_with(kInsightsPrefix))
-    return OkStatus();
-  const std::string path = "/" + Escape(name_on_node);
-  DROVER_ASSIGN_OR_RETURN(const json described, Get(*node_, path + "?flat_settings=true"));
-  const json& own = At(described, {name_on_node.c_str()});
-  DROVER_ASSIGN_OR_RETURN(const json found, Get(*node_, path + "/_search?size=3"));
-  const json& hits = At(found, {"hits", "hits"});
-  if (own.is_null() || found.is_null())
-    left_out_.push_back("The mappings or documents of " + index + " could not be read.");
-  if (hits.empty()) return OkStatus();
-  // Of each kind the last by name counts, which is usually the one that clients write to.
-  Kind& kind = kinds_[Text(At(own, {"settings", "index.version.created"})) + " " +
-                      std::to_string(std::hash<json>()(At(own, {"mappings"})))];
-  kind.entries.clear();
-  for (Search& search : SearchesFromMappings(At(own, {"mappings"}), hits)) {
-    search.target = Escape(name_on_node);
-    kind.entries.push_back(EntryOf(std::move(search), pb::SEARCH_SOURCE_MAPPINGS));
-    kind.entries.back().outcome.set_index(index);
-  }
-  for (const char* block : {"index.blocks.write", "index.blocks.read_only"}) {
-    if (opensearch::Truth(At(own, {"settings", block}))) return OkStatus();
-  }
-  const json& document = At(hits[0], {"_source"});
-  if (document.is_null()) return OkStatus();
-  const std::string stream = Text(At(own, {"data_stream"}));
-  const std::string routing = Text(At(hits[0], {"_routing"}));
-  kind.write = Write{{"POST",
-                      (stream.empty() ? path : "/" + Escape(stream)) + "/_doc?timeout=10s" +
-                          (routing.empty() ? "" : "&routing=" + Escape(routing)),
-                      opensearch::Dump(document), kTargetTimeout},
-                     {}};
-  kind.write->outcome.set_name("write");
-  kind.write->outcome.set_index(index);
-  return OkStatus();
-}
-
-Status Comparison::AddRecorded() {
-  constexpr size_t kPage = 25;
-  constexpr size_t kMostRead = 2000;
-  std::vector<Entry> entries;
-  std::set<std::string> seen;
-  for (size_t from = 0; from < kMostRead && entries.size() < kMostRecorded; from += kPage) {
-    DROVER_ASSIGN_OR_RETURN(
-        const json page,
-        Get(*node_, std::string("/") + kInsightsPrefix +
-                        "*/_search?expand_wildcards=open,hidden&_source=indices,source&"
-                        "sort=timestamp:desc&size=" +
-                        std::to_string(kPage) + "&from=" + std::to_string(from)));
-    const json& hits = At(page, {"hits", "hits"});
-    for (Search& search : RecordedSearches(hits)) {
-      if (!seen.insert(search.target + " " + search.body).second) continue;
-      const bool is_cut = search.body.empty();
-      entries.push_back(EntryOf(std::move(search), pb::SEARCH_SOURCE_QUERY_INSIGHTS));
-      if (is_cut) Skip(entries.back().outcome, "its record is cut off or too long");
-    }
-    if (hits.size() < kPage) break;
-  }
-  std::ranges::move(entries, std::back_inserter(entries_));
-  return OkStatus();
+  outcome.set_index(collected.index.empty() ? "_all" : collected.index);
+  if (RE2::PartialMatch(collected.search.target, remote))
+    Skip(outcome, "it needs a remote cluster");
+  if (!collected.problem.empty()) Skip(outcome, collected.problem);
+  entries_.push_back({collected.search, outcome});
 }
 
 Status Comparison::CollectSearches() {
-  DROVER_RETURN_IF_ERROR(AddRecorded());
+  const std::string records = std::string(rollout::kInsightsPrefix) + "*";
+  DROVER_ASSIGN_OR_RETURN(
+      const auto recorded,
+      CollectRecorded(*node_, plan_.IsOnCopy() ? records : rollout::RehearsedName(records), now_));
+  for (const CollectedSearch& one : recorded) Add(one, pb::SEARCH_SOURCE_QUERY_INSIGHTS);
+  has_no_records_ =
+      recorded.empty() && std::ranges::none_of(plan_.expected, [this](const auto& index) {
+        return index.first.starts_with(rollout::kInsightsPrefix) &&
+               !indexes_.WhyNotCompared(index.first).empty();
+      });
   // In turns, so that the limit leaves each kind of index some.
   size_t generated = 0;
   for (size_t turn = 0, before = 1; before != generated; ++turn) {
     before = generated;
-    for (auto& [key, kind] : kinds_) {
-      if (turn < kind.entries.size() && ++generated <= kMostGenerated)
-        entries_.push_back(std::move(kind.entries[turn]));
+    for (const auto& [id, kind] : kinds_) {
+      if (turn < kind.searches.size() && ++generated <= kMostGenerated)
+        Add(kind.searches[turn], pb::SEARCH_SOURCE_MAPPINGS);
     }
   }
   if (generated > kMostGenerated) {
-    left_out_.push_back("Of " + std::to_string(generated) + " searches from the mappings, " +
-                        std::to_string(kMostGenerated) +
-                        " were sent; choose indexes with --indices.");
+    Add({{std::to_string(generated - kMostGenerated) + " more searches from the mappings", ""},
+         "",
+         "the limit is " + std::to_string(kMostGenerated) + "; choose indexes with --indices"},
+        pb::SEARCH_SOURCE_MAPPINGS);
   }
-  for (auto& [key, kind] : kinds_) {
-    if (kind.write) writes_.push_back(*std::move(kind.write));
+  for (auto& [id, kind] : std::exchange(kinds_, {})) {
+    for (CollectedWrite& one : kind.writes) {
+      pb::ComparedRequest& outcome =
+          writes_.emplace_back(Write{std::move(one.request), {}}).outcome;
+      outcome.set_name("write");
+      outcome.set_index(one.index);
+      if (!one.problem.empty()) Skip(outcome, one.problem);
+    }
   }
-  kinds_.clear();
   return OkStatus();
 }
 
 // A merge changes scores and the order of equal hits.
-StatusOr<std::string> Comparison::SegmentsOf(const std::string& target) {
+StatusOr<std::string> Comparison::SegmentsOf(const Search& search) {
   DROVER_ASSIGN_OR_RETURN(
-      const json stats,
-      Get(*node_, "/" + (target.empty() ? "_all" : target.substr(0, target.find('/'))) +
-                      "/_stats/docs,segments?filter_path=_all.primaries.docs.count,"
-                      "_all.primaries.docs.deleted,_all.primaries.segments.count"));
-  return opensearch::Dump(stats);
+      const WireAnswer stats,
+      node_->Send(IndexesRequest(search,
+                                 "_stats/"
+                                 "docs,segments?filter_path=_all.primaries.docs.count,_all."
+                                 "primaries.docs.deleted,_all.primaries.segments.count")));
+  return stats.status == 200 ? stats.body : "";
+}
+
+StatusOr<const Comparison::Target*> Comparison::TargetOf(const Entry& entry) {
+  const opensearch::WireRequest request = IndexesRequest(entry.search);
+  if (targets_.contains(request.path)) return &targets_[request.path];
+  Target target;
+  DROVER_ASSIGN_OR_RETURN(target.segments, SegmentsOf(entry.search));
+  DROVER_ASSIGN_OR_RETURN(target.indexes, IndexesIn(entry.search, node_->Send(request)));
+  if (entry.outcome.source() != pb::SEARCH_SOURCE_MAPPINGS) {
+    const auto live = IndexesIn(entry.search, live_->Read(request));
+    target.is_empty = live.ok() && live->empty();
+    target.gap = live.ok()
+                     ? indexes_.WhatASearchLacks(*live, target.indexes)
+                     : "the cluster does not say which indexes it reads: " + Message(live.status());
+  }
+  return &(targets_[request.path] = std::move(target));
+}
+
+StatusOr<Comparison::Answer> Comparison::Send(const Search& search, const std::string& definition,
+                                              Millis timeout) {
+  const StatusOr<WireAnswer> wire = node_->Send({"GET", RequestPath(search), search.body, timeout});
+  if (IsOfRequest(wire.status())) {
+    return Answer{.failure = wire.status().code() == StatusCode::kDeadlineExceeded
+                                 ? "gives no answer within " + FormatDuration(timeout)
+                                 : "gives more than 16 MiB of results (1 MiB with an older agent)",
+                  .is_over_limit = true};
+  }
+  DROVER_RETURN_IF_ERROR(wire.status());
+  // A node allows only 500 open scrolls.
+  if (!ParametersOf(search, "scroll").empty())
+    node_->Send({"DELETE", "/_search/scroll/_all", "", timeout}).IgnoreError();
+  json body = ParseJson(wire->body);
+  if (IsLackOfMemory(opensearch::Dump(body.contains("error") ? body : At(body, {"_shards"}))))
+    return Answer{{}, kNoMemory, true, true};
+  if (const std::string failure = FailureOf(wire->status, body); !failure.empty())
+    return Answer{.failure = "fails with " + failure};
+  const std::string shards = FailedShards(body);
+  return Answer{Summarize(ParseJson(definition), std::move(body)),
+                shards.empty() ? "" : "fails on " + shards};
+}
+
+Status Comparison::Define(Entry& entry) {
+  json body = ParseJson(entry.search.body);
+  if (entry.search.endpoint == "_search/template") {
+    DROVER_ASSIGN_OR_RETURN(
+        const WireAnswer rendered,
+        node_->Send({"GET", "/_render/template", entry.search.body, kCurrentTimeout}));
+    body = At(ParseJson(rendered.body), {"template_output"});
+  }
+  entry.definition = opensearch::Dump(DefinitionOf(entry.search, std::move(body)));
+  return OkStatus();
 }
 
 Status Comparison::RecordOne(Entry& entry) {
-  const Search& search = entry.search;
   const auto skip = [&entry](const std::string& why) {
     Skip(entry.outcome, why);
     return OkStatus();
   };
   if (std::chrono::steady_clock::now() > *record_until_)
     return skip("the searches before it took " + FormatDuration(kRecordingLimit));
-  if (search.target.find(':') != std::string::npos) return skip("it needs a remote cluster");
-  if (!segments_.contains(search.target)) {
-    DROVER_ASSIGN_OR_RETURN(const std::string segments, SegmentsOf(search.target));
-    segments_[search.target] = segments;
+  DROVER_ASSIGN_OR_RETURN(const Target* const target, TargetOf(entry));
+  DROVER_RETURN_IF_ERROR(Define(entry));
+  Search search = entry.search;
+  search.body = WithFixedTime(search.body, now_);
+  DROVER_ASSIGN_OR_RETURN(Answer first, Send(search, entry.definition, kCurrentTimeout));
+  if (!first.failure.empty() && !first.is_over_limit && search.body != entry.search.body) {
+    search = entry.search;
+    DROVER_ASSIGN_OR_RETURN(first, Send(search, entry.definition, kCurrentTimeout));
   }
-  for (const bool is_first : {true, false}) {
-    StatusOr<WireAnswer> answer =
-        node_->Send({"POST", RequestPath(search), search.body, kCurrentTimeout});
-    if (IsOfRequest(answer.status()))
-      return skip("it " + RequestFault(answer.status(), kCurrentTimeout));
-    if (!answer.ok()) return answer.status();
-    if (const std::string failure = FailureOf(*answer); !failure.empty())
-      return skip("it fails on the current version with " + failure);
-    const json body = opensearch::ParseJson(answer->body);
-    if (At(body, {"_shards", "total"}) == 0) return skip("no index matches it");
-    if (opensearch::Truth(At(body, {"timed_out"}))) return skip("it times out");
-    if (!is_first && !search.depends_on_time && !ChangedResults(entry.before, *answer).empty())
-      return skip("its results vary on the current version");
-    entry.before = *std::move(answer);
+  if (first.is_over_limit) return skip(first.lacks_memory ? kNoMemory : "it " + first.failure);
+  entry.gap = target->gap;
+  if (target->is_empty &&
+      (first.summary.is_null() || At(first.summary, {"_shards", "total"}) == 0 ||
+       !target->indexes.empty())) {
+    entry.is_broken = true;
+    return skip("the cluster has no such index");
   }
+  if (entry.gap.empty() && !first.failure.empty()) {
+    entry.is_broken =
+        entry.outcome.source() == pb::SEARCH_SOURCE_GIVEN && FailsOnCluster(*live_, search);
+    entry.gap = (entry.outcome.source() == pb::SEARCH_SOURCE_MAPPINGS
+                     ? "Drover's own search does not fit this field; it "
+                 : entry.is_broken ? "on the cluster too, it "
+                                   : "on the temporary node of the current version, it ") +
+                first.failure;
+  }
+  if (first.summary.is_null()) return skip(entry.gap);
+  DROVER_ASSIGN_OR_RETURN(const Answer second, Send(search, entry.definition, kCurrentTimeout));
+  entry.depends_on_time =
+      DependsOnTime(search.endpoint == "_search/template" ? entry.definition : search.body) ||
+      DependsOnTime(RequestPath(search));
+  entry.varies = !entry.depends_on_time && !Differences(first.summary, second.summary).empty();
+  entry.search = search;
+  std::string before = opensearch::Dump(first.summary);
+  if (stored_bytes_ + before.size() > kMostStoredBytes)
+    return skip("the answers before it take 64 MiB; split the file");
+  stored_bytes_ += before.size();
+  entry.before = std::move(before);
   return OkStatus();
 }
 
 StatusOr<bool> Comparison::Record() {
+  if (collected_ < plan_.indices.size()) {
+    // The last by name comes first, which is usually the one that clients write to.
+    const rollout::RehearsedIndex& index = plan_.indices[plan_.indices.size() - 1 - collected_];
+    if (!index.kind.id.empty() && indexes_.WhyNotCompared(index.name).empty()) {
+      DROVER_ASSIGN_OR_RETURN(kinds_[index.kind.id],
+                              CollectFromIndex(*node_, index.name, kinds_[index.kind.id]));
+    }
+    ++collected_;
+    return false;
+  }
   if (!record_until_) {
     DROVER_RETURN_IF_ERROR(CollectSearches());
     record_until_ = std::chrono::steady_clock::now() + kRecordingLimit;
   }
   if (recorded_ == entries_.size()) return true;
-  if (entries_[recorded_].outcome.result() == pb::COMPARISON_RESULT_UNSPECIFIED)
+  if (!HasResult(entries_[recorded_].outcome))
     DROVER_RETURN_IF_ERROR(RecordOne(entries_[recorded_]));
   return ++recorded_ == entries_.size();
 }
 
+void Comparison::Differ(Entry& entry, const std::string& text) {
+  Conclude(entry.outcome, pb::COMPARISON_RESULT_DIFFERENT,
+           text + (HasMinScore(entry.search) ? ". It has min_score" : ""));
+  if (entry.outcome.source() != pb::SEARCH_SOURCE_GIVEN) entry.outcome.set_body(entry.search.body);
+}
+
 Status Comparison::CompareOne(Entry& entry) {
-  const Search& search = entry.search;
-  const auto end = [&entry](pb::ComparisonResult result, const std::string& text) {
-    Conclude(entry.outcome, result, text);
-    if (result == pb::COMPARISON_RESULT_DIFFERENT &&
-        entry.outcome.source() != pb::SEARCH_SOURCE_GIVEN)
-      entry.outcome.set_body(entry.search.body);
-    return OkStatus();
-  };
-  const auto differs = std::bind_front(end, pb::COMPARISON_RESULT_DIFFERENT);
-  const auto skip = std::bind_front(end, pb::COMPARISON_RESULT_NOT_COMPARED);
-  const StatusOr<WireAnswer> answer =
-      node_->Send({"POST", RequestPath(search), search.body, kTargetTimeout});
-  if (IsOfRequest(answer.status())) return differs(RequestFault(answer.status(), kTargetTimeout));
-  if (!answer.ok()) return answer.status();
-  if (const std::string failure = NewFailure(entry.before, *answer); !failure.empty())
-    return differs(failure);
-  if (const double factor = ScoreFactor(entry.before, *answer); factor > 0)
+  DROVER_ASSIGN_OR_RETURN(const Answer after, Send(entry.search, entry.definition, kTargetTimeout));
+  const json before = ParseJson(entry.before);
+  if (const double factor = ScoreFactor(before, after.summary); factor > 0)
     score_factors_.push_back(factor);
-  const std::string changed = ChangedResults(entry.before, *answer);
-  if (changed.empty()) return end(pb::COMPARISON_RESULT_SAME, "");
-  if (search.depends_on_time) return skip("its results depend on the time");
-  DROVER_ASSIGN_OR_RETURN(const std::string segments, SegmentsOf(search.target));
-  if (segments != segments_[search.target])
-    return skip("its indexes were merged or written to between the versions");
-  const bool has_min_score = opensearch::ParseJson(search.body).contains("min_score");
-  return differs(changed + (has_min_score ? ". It has min_score" : ""));
+  const std::vector<Difference> differences = Differences(before, after.summary);
+  if (after.lacks_memory) {
+    Skip(entry.outcome, kNoMemory);
+  } else if (after.summary.is_null() ||
+             At(after.summary, {"_shards", "failed"}) > At(before, {"_shards", "failed"})) {
+    Differ(entry, after.failure);
+  } else if (At(before, {"timed_out"}) == true || At(after.summary, {"timed_out"}) == true) {
+    Skip(entry.outcome, "it reaches its timeout on the temporary node");
+  } else if (entry.varies) {
+    Skip(entry.outcome, "its results vary on the current version");
+  } else if (differences.empty()) {
+    Conclude(entry.outcome,
+             entry.gap.empty() ? pb::COMPARISON_RESULT_SAME : pb::COMPARISON_RESULT_NOT_COMPARED,
+             entry.gap);
+  } else {
+    return JudgeDifferences(entry, differences);
+  }
+  return OkStatus();
+}
+
+Status Comparison::JudgeDifferences(Entry& entry, const std::vector<Difference>& differences) {
+  const Target& target = targets_[IndexesRequest(entry.search).path];
+  DROVER_ASSIGN_OR_RETURN(const std::string segments, SegmentsOf(entry.search));
+  const json was = At(ParseJson(target.segments), {"_all", "primaries"});
+  const json is = At(ParseJson(segments), {"_all", "primaries"});
+  const Difference& first = differences.front();
+  // A merge does not change which documents match.
+  if (first.part == kTotalPart && !HasMinScore(entry.search)
+          ? At(was, {"docs", "count"}) != At(is, {"docs", "count"})
+          : was != is) {
+    Skip(entry.outcome,
+         "its indexes were merged or written to between the versions, which may explain this: " +
+             first.text);
+  } else if (entry.depends_on_time) {
+    Skip(entry.outcome, "it depends on the time, which may explain this: " + first.text);
+    entry.differences = differences;
+    to_repeat_.insert(target.indexes.begin(), target.indexes.end());
+  } else {
+    Differ(entry, first.text);
+  }
+  return OkStatus();
+}
+
+Status Comparison::RepeatOne(Entry& entry) {
+  DROVER_ASSIGN_OR_RETURN(const Answer again, Send(entry.search, entry.definition, kTargetTimeout));
+  const std::vector<Difference> by_time = Differences(ParseJson(entry.before), again.summary);
+  for (const Difference& one : std::exchange(entry.differences, {})) {
+    if (std::ranges::count(by_time, one.part, &Difference::part) > 0) continue;
+    Differ(entry, one.text);
+    break;
+  }
+  return OkStatus();
+}
+
+// To the target version, or again to the current one.
+Status Comparison::SendWrite(Write& write) {
+  DROVER_ASSIGN_OR_RETURN(const WireAnswer answer, node_->Send(write.request));
+  const std::string failure = FailureOf(answer.status, ParseJson(answer.body));
+  write.is_repeated = HasResult(write.outcome);
+  if (failure.empty()) {
+    if (!write.is_repeated) write.outcome.set_result(pb::COMPARISON_RESULT_SAME);
+  } else if (IsLackOfMemory(answer.body)) {
+    Skip(write.outcome, kNoMemory);
+  } else if (write.is_repeated) {
+    Skip(write.outcome, "it fails on the current version too, with " + failure);
+  } else {
+    Conclude(write.outcome, pb::COMPARISON_RESULT_DIFFERENT, "fails with " + failure);
+    to_repeat_.insert(write.outcome.index());
+  }
+  return OkStatus();
 }
 
 StatusOr<bool> Comparison::Compare() {
   if (compared_ < entries_.size()) {
     Entry& entry = entries_[compared_];
-    if (entry.outcome.result() == pb::COMPARISON_RESULT_UNSPECIFIED)
-      DROVER_RETURN_IF_ERROR(CompareOne(entry));
-    entry.before = {};
+    if (!HasResult(entry.outcome)) DROVER_RETURN_IF_ERROR(CompareOne(entry));
     ++compared_;
     return false;
   }
-  for (Write& write : writes_) {
-    if (write.outcome.result() != pb::COMPARISON_RESULT_UNSPECIFIED) continue;
-    DROVER_ASSIGN_OR_RETURN(const WireAnswer answer, node_->Send(write.request));
-    const std::string failure = FailureOf(answer);
-    write.outcome.set_result(failure.empty() ? pb::COMPARISON_RESULT_SAME
-                                             : pb::COMPARISON_RESULT_DIFFERENT);
-    if (!failure.empty()) write.outcome.set_text("fails with " + failure);
+  const auto write = std::ranges::find_if_not(writes_, HasResult, &Write::outcome);
+  if (write != writes_.end()) DROVER_RETURN_IF_ERROR(SendWrite(*write));
+  return write == writes_.end();
+}
+
+StatusOr<bool> Comparison::Repeat() {
+  for (Entry& entry : entries_) {
+    if (entry.differences.empty()) continue;
+    DROVER_RETURN_IF_ERROR(RepeatOne(entry));
     return false;
   }
-  return true;
-}
-
-std::set<std::string> Comparison::RejectedWrites() const {
-  std::set<std::string> indexes;
-  for (const Write& write : writes_) {
-    if (write.outcome.result() == pb::COMPARISON_RESULT_DIFFERENT)
-      indexes.insert(write.outcome.index());
-  }
-  return indexes;
-}
-
-StatusOr<bool> Comparison::RepeatRejectedWrites() {
   for (Write& write : writes_) {
     if (write.outcome.result() != pb::COMPARISON_RESULT_DIFFERENT || write.is_repeated) continue;
-    DROVER_ASSIGN_OR_RETURN(const WireAnswer answer, node_->Send(write.request));
-    write.is_repeated = true;
-    if (const std::string failure = FailureOf(answer); !failure.empty())
-      Skip(write.outcome, "it fails on the current version too, with " + failure);
+    DROVER_RETURN_IF_ERROR(SendWrite(write));
     return false;
   }
   return true;
+}
+
+size_t Comparison::MissingSearches() const {
+  size_t given = 0, broken = 0, missing = 0;
+  for (const Entry& entry : entries_) {
+    if (entry.outcome.source() != pb::SEARCH_SOURCE_GIVEN) continue;
+    ++given;
+    if (entry.outcome.result() == pb::COMPARISON_RESULT_NOT_COMPARED)
+      ++(entry.is_broken ? broken : missing);
+  }
+  // A file that shows nothing must not pass.
+  return broken == given ? given : missing;
 }
 
 pb::RehearsalComparison Comparison::Result() const {
   pb::RehearsalComparison result;
+  result.set_no_records(has_no_records_);
   const auto add = [](const pb::ComparedRequest& outcome, pb::ComparedRequest* out) {
     *out = outcome;
-    if (outcome.result() == pb::COMPARISON_RESULT_UNSPECIFIED)
-      Skip(*out, "the rehearsal has ended before it");
+    if (!HasResult(outcome)) Skip(*out, "the rehearsal has ended before it");
   };
   for (const Entry& entry : entries_) add(entry.outcome, result.add_searches());
   for (const Write& write : writes_) add(write.outcome, result.add_writes());
-  for (const std::string& sentence : left_out_) result.add_left_out(sentence);
   std::vector<double> factors = score_factors_;
   std::ranges::sort(factors);
   if (!factors.empty()) result.set_score_factor(factors[factors.size() / 2]);

@@ -1,12 +1,10 @@
-// SearchesFromMappings.
+#include "controller/jobs/rehearsal/generated_searches.h"
+
 #include <re2/re2.h>
 
-#include <map>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
-#include "controller/jobs/rehearsal/searches.h"
 #include "controller/opensearch/parse/json_access.h"
 
 namespace drover::jobs {
@@ -16,16 +14,11 @@ using nlohmann::json;
 using opensearch::At;
 using opensearch::Text;
 
-struct MappedField {
-  std::string name, type;
-  std::string nested;  // the path of the nested object that holds it
-  json value;          // from a stored document; may be null
-  bool has_doc_values = true;
-};
-
 // The first value at a dotted path. A document may have arrays on the way, or dots in its keys.
 json ValueAt(const json& source, const std::string& path) {  // NOLINT(misc-no-recursion)
-  if (source.is_array()) return source.empty() ? json() : ValueAt(source.front(), path);
+  for (size_t i = 0; source.is_array() && i < source.size(); ++i) {
+    if (json value = ValueAt(source[i], path); !value.is_null()) return value;
+  }
   if (!source.is_object()) return {};
   if (source.contains(path)) return source[path];
   for (size_t dot = path.find('.'); dot != std::string::npos; dot = path.find('.', dot + 1)) {
@@ -35,47 +28,29 @@ json ValueAt(const json& source, const std::string& path) {  // NOLINT(misc-no-r
   return {};
 }
 
-// Two of each kind, of those that have a value in one of the hits.
-class FieldChoice {
- public:
-  explicit FieldChoice(const json& hits) : hits_(hits) {}
-
-  // NOLINTNEXTLINE(misc-no-recursion)
-  void AddObject(const json& mapping, const std::string& prefix, const std::string& nested) {
-    for (const auto& [key, field] : At(mapping, {"properties"}).items()) {
-      const std::string name = prefix + key;
-      AddObject(field, name + ".", Text(At(field, {"type"})) == "nested" ? name : nested);
-      json value;
-      for (const json& hit : hits_) {
-        if (value.is_null()) value = ValueAt(At(hit, {"_source"}), name);
-      }
-      Add({name, "", nested, value}, field);
-      for (const auto& [suffix, other] : At(field, {"fields"}).items())
-        Add({std::string(name).append(".").append(suffix), "", nested, value}, other);
-    }
+void AddFields(const json& mapping, const std::string& prefix, const std::string& nested,
+               std::map<std::string, std::vector<MappedField>>& all) {
+  const auto add = [&](const std::string& name, const std::string& source, json own) {
+    const std::string type = Text(At(own, {"type"}));
+    if (type.empty() || type == "object" || type == "nested" || type == "alias") return;
+    for (const char* key : {"fields", "meta"}) own.erase(key);
+    all[opensearch::Dump(own) + (nested.empty() ? "" : " nested")].push_back(
+        {name, type, source, nested, At(own, {"index"}) != false,
+         At(own, {"doc_values"}) != false});
+  };
+  for (const auto& [key, field] : At(mapping, {"properties"}).items()) {
+    const std::string name = prefix + key;
+    AddFields(field, name + ".", At(field, {"type"}) == "nested" ? name : nested, all);
+    add(name, name, field);
+    for (const auto& [suffix, other] : At(field, {"fields"}).items())
+      add(name + "." + suffix, name, other);
   }
+}
 
-  std::vector<MappedField> fields;
-
- private:
-  void Add(MappedField field, const json& mapping) {
-    constexpr size_t kLongestValue = 256;
-    field.type = Text(At(mapping, {"type"}));
-    field.has_doc_values = At(mapping, {"doc_values"}) != false;
-    const bool is_list = field.type == "knn_vector" || field.type == "geo_point";
-    if (field.value.is_array() && !is_list)
-      field.value = field.value.empty() ? json() : field.value[0];
-    const bool is_text = field.type.ends_with("text");
-    if (field.value.is_null() || At(mapping, {"index"}) == false ||
-        (!is_text && Text(field.value).size() > kLongestValue))
-      return;
-    if (++taken_[field.type + " " + Text(At(mapping, {"analyzer"})) + " " + field.nested] <= 2)
-      fields.push_back(std::move(field));
-  }
-
-  const json& hits_;
-  std::map<std::string, int> taken_;
-};
+json InItsObject(const MappedField& field, const json& query) {
+  if (field.nested.empty()) return query;
+  return {{"nested", {{"path", field.nested}, {"query", query}}}};
+}
 
 // A letter or digit, or a run of them.
 std::string FirstMatch(const std::string& text, const char* pattern) {
@@ -86,15 +61,15 @@ std::string FirstMatch(const std::string& text, const char* pattern) {
 
 class FieldSearches {
  public:
-  FieldSearches(const MappedField& field, std::vector<Search>* searches)
-      : field_(field), searches_(searches) {}
+  FieldSearches(const MappedField& field, const json& value, std::vector<Search>* searches)
+      : field_(field), value_(value), searches_(searches) {}
 
   void AddAll() {
     static const std::set<std::string> numbers = {"long",       "integer",      "short",
                                                   "byte",       "double",       "float",
                                                   "half_float", "scaled_float", "unsigned_long"};
     const std::string& type = field_.type;
-    const json& value = field_.value;
+    const json& value = value_;
     if (type.ends_with("text") || type == "search_as_you_type") {
       AddForText();
     } else if (type == "keyword" || type == "wildcard" || type == "constant_keyword") {
@@ -106,7 +81,8 @@ class FieldSearches {
       Aggregate("terms");
     } else if (type == "geo_point") {
       Add("geo_distance",
-          {{"query", Nested({{"geo_distance", {{"distance", "100km"}, {field_.name, value}}}})}});
+          {{"query", InItsObject(field_, {{"geo_distance",
+                                           {{"distance", "100km"}, {field_.name, value}}}})}});
     } else if (type == "knn_vector") {
       Query("knn", {{"vector", value}, {"k", 5}});
     }
@@ -114,7 +90,7 @@ class FieldSearches {
 
  private:
   void AddForText() {
-    const std::string text = Text(field_.value);
+    const std::string text = Text(value_);
     const std::string word = FirstMatch(text, R"(([\pL\pN]{1,40}))");
     if (word.empty()) return;
     Query("match", word, /*highlight=*/true);
@@ -123,8 +99,8 @@ class FieldSearches {
   }
 
   void AddForKeyword() {
-    const std::string text = Text(field_.value);
-    Query("term", text);
+    const std::string text = Text(value_);
+    Query("term", FirstMatch(text, "(?s)^(.{0,256})"));
     if (const std::string first = FirstMatch(text, R"(^([\pL\pN]))"); !first.empty()) {
       Query("prefix", FirstMatch(text, "^(.{1,3})"));
       Query("wildcard", first + "*");
@@ -142,8 +118,8 @@ class FieldSearches {
   }
 
   void AddForOrdered() {
-    Query("term", field_.value);
-    Query("range", {{"gte", field_.value}});
+    Query("term", value_);
+    Query("range", {{"gte", value_}});
     Sort("desc");
     Aggregate("stats");
     if (!field_.type.starts_with("date") || !CanSort()) return;
@@ -152,56 +128,89 @@ class FieldSearches {
     const json latest = {{"latest", {{"max", {{"field", field_.name}}}}}};
     Add("date_histogram",
         {{"size", 0},
-         {"query", {{"range", {{field_.name, {{"gte", field_.value}}}}}}},
+         {"query", {{"range", {{field_.name, {{"gte", value_}}}}}}},
          {"aggs", {{"days", {{"date_histogram", histogram}, {"aggs", latest}}}}}});
   }
 
   // And aggregate.
   [[nodiscard]] bool CanSort() const { return field_.has_doc_values && field_.nested.empty(); }
 
-  [[nodiscard]] json Nested(const json& query) const {
-    if (field_.nested.empty()) return query;
-    return {{"nested", {{"path", field_.nested}, {"query", query}}}};
-  }
-
   void Query(const std::string& kind, const json& value, bool highlight = false) {
-    json body = {{"query", Nested({{kind, {{field_.name, value}}}})}};
-    // The score of one term says only which shard a document is in.
-    if (kind == "term") body["query"] = {{"bool", {{"filter", body["query"]}}}};
+    json body = {{"query", InItsObject(field_, {{kind, {{field_.name, value}}}})}};
+    // The score of a term that is no text says only which shard a document is in.
+    if (kind.starts_with("match") || kind == "knn") body["sort"] = {"_score"};
     if (highlight) body["highlight"]["fields"][field_.name] = json::object();
     const std::string shown = Text(value.is_object() ? At(value, {"value"}) : value);
     Add(kind + (kind == "wildcard" ? " " + shown : ""), body);
   }
 
   void Sort(const char* order) {
-    if (CanSort()) Add("sort", {{"sort", json::array({{{field_.name, order}}})}});
+    if (CanSort())
+      Add("sort", {{"sort", json::array({{{field_.name, order}}})},
+                   {"query", {{"exists", {{"field", field_.name}}}}}});
   }
 
   void Aggregate(const std::string& kind) {
     if (!CanSort()) return;
-    Add(kind + " aggregation",
-        {{"size", 0}, {"aggs", {{kind, {{kind, {{"field", field_.name}}}}}}}});
+    json options = {{"field", field_.name}};
+    // The most frequent terms are approximate.
+    if (kind == "terms") options["order"]["_key"] = "asc";
+    Add(kind + " aggregation", {{"size", 0}, {"aggs", {{kind, {{kind, options}}}}}});
   }
 
-  void Add(const std::string& what, const json& body) {
+  void Add(const std::string& what, json body) {
+    // Otherwise 3.x stops early, and returns other hits.
+    body["track_total_hits"] = true;
+    if (!body.contains("aggs")) {
+      body["sort"].push_back("_doc");
+      body["_source"] = false;
+    }
     searches_->push_back({.name = "field " + field_.name + ", " + what,
                           .target = "",
                           .body = opensearch::Dump(body)});
   }
 
   const MappedField& field_;
+  const json& value_;
   std::vector<Search>* const searches_;
 };
 
 }  // namespace
 
-std::vector<Search> SearchesFromMappings(const json& mappings, const json& hits) {
-  std::vector<Search> searches = {
-      {.name = "match_all", .target = "", .body = R"({"query":{"match_all":{}}})"}};
-  FieldChoice choice(hits);
-  choice.AddObject(mappings, "", "");
-  for (const MappedField& field : choice.fields) FieldSearches(field, &searches).AddAll();
+std::map<std::string, std::vector<MappedField>> FieldsByType(const json& mappings) {
+  std::map<std::string, std::vector<MappedField>> all;
+  AddFields(mappings, "", "", all);
+  return all;
+}
+
+json ExistsQuery(std::span<const MappedField> fields) {
+  json query;
+  for (const MappedField& field : fields)
+    query["bool"]["should"].push_back(InItsObject(field, {{"exists", {{"field", field.name}}}}));
+  return query;
+}
+
+json ValueIn(const json& hit, const MappedField& field) {
+  json value = ValueAt(At(hit, {"_source"}), field.source);
+  const bool is_list = field.type == "knn_vector" || field.type == "geo_point";
+  while (value.is_array() && (value.empty() || !is_list || !value[0].is_number()))
+    value = value.empty() ? json() : json(value[0]);
+  return value;
+}
+
+std::vector<Search> SearchesFor(const MappedField& field, const json& value) {
+  std::vector<Search> searches;
+  if (field.is_indexed) FieldSearches(field, value, &searches).AddAll();
   return searches;
+}
+
+bool IsRollup(const json& settings) {
+  return opensearch::Truth(At(settings, {"index.plugins.rollup_index"})) ||
+         opensearch::Truth(At(settings, {"index.opendistro.rollup_index"}));
+}
+
+std::string WithoutPipeline(const json& settings) {
+  return settings.contains("index.search.default_pipeline") ? "search_pipeline=_none" : "";
 }
 
 }  // namespace drover::jobs

@@ -1,7 +1,5 @@
 #include "controller/jobs/rehearsal/rehearsal.h"
 
-#include <fnmatch.h>
-
 #include <algorithm>
 #include <set>
 #include <tuple>
@@ -28,7 +26,6 @@ constexpr char kJavaOptions[] = "-Xms512m -Xmx512m";
 constexpr uint64_t kOwnDisk = 1024 * kMiB;
 constexpr uint64_t kImageDisk = 3072 * kMiB;
 constexpr char kHome[] = "/usr/share/opensearch";
-constexpr char kWithoutSecurity[] = "the node runs without the security plugin";
 
 // Where a path lies on the way to, or is, another.
 bool LiesBelow(const std::string& folder, const std::string& path) {
@@ -37,102 +34,6 @@ bool LiesBelow(const std::string& folder, const std::string& path) {
 }
 
 std::string MiB(uint64_t bytes) { return std::to_string(bytes / kMiB) + " MiB"; }
-
-Status CheckSnapshot(const SnapshotView& snapshot, const Version& to) {
-  DROVER_RETURN_IF_ERROR(CheckWhole(snapshot));
-  const std::optional<Version> taken = ParseVersion(snapshot.version);
-  if (!taken)
-    return FailedPrecondition("the version of snapshot " + snapshot.name + " is not known");
-  if (*taken > to) {
-    return FailedPrecondition("snapshot " + snapshot.name + " was taken by " + taken->ToString() +
-                              ": " + to.ToString() +
-                              " cannot restore snapshots from a newer version");
-  }
-  if (taken->major + 1 < to.major) {
-    return FailedPrecondition(
-        "snapshot " + snapshot.name + " was taken by " + taken->ToString() + ": " + to.ToString() +
-        " cannot restore snapshots from before " + std::to_string(to.major - 1) +
-        ".0.0. Rehearse the next hop first: --to " + std::to_string(taken->major + 1) + ".…");
-  }
-  return OkStatus();
-}
-
-// "logs" of "logs-2024.01.01-1".
-std::string FamilyOf(const std::string& name) {
-  return name.substr(0, name.find_last_not_of("0123456789-._") + 1);
-}
-
-// What indexes of one kind have in common: the version that made them, and for hidden ones the
-// beginning of the name (".ism-managed-index-history-2024.01.01-1" and the next day's).
-std::string KindOf(const std::string& name, const std::string& created) {
-  return name[0] == '.' ? created + " " + FamilyOf(name) : created;
-}
-
-RehearsedIndex Described(const std::string& name, const ClusterObservation& cluster) {
-  RehearsedIndex index;
-  index.name = name;
-  for (const IndexView& view : cluster.indices) {
-    if (view.name != name) continue;
-    index.created_version = view.created_version;
-    index.documents = view.docs;
-    index.bytes = view.store_bytes / static_cast<uint64_t>(1 + std::max(0, view.replicas));
-  }
-  return index;
-}
-
-// The smallest with documents come first in each kind. A comparison also gets those that its
-// searches name, and one of each family of names while that stays small.
-std::vector<RehearsedIndex> Sampled(std::vector<RehearsedIndex> all,
-                                    const RehearsalRequest& request) {
-  constexpr uint64_t kFamilyBytes = 2048 * kMiB;
-  std::sort(all.begin(), all.end(), [](const RehearsedIndex& a, const RehearsedIndex& b) {
-    const auto key = [](const RehearsedIndex& index) {
-      return std::make_tuple(index.documents.value_or(0) == 0, index.bytes, index.name);
-    };
-    return key(a) < key(b);
-  });
-  std::map<std::string, size_t> taken;
-  std::map<std::string, size_t> by_target;
-  std::set<std::string> families;
-  uint64_t family_bytes = 0;
-  std::erase_if(all, [&](const RehearsedIndex& index) {
-    bool wanted = ++taken[KindOf(index.name, index.created_version)] <= request.sample;
-    if (!request.compare) return !wanted;
-    for (const std::string& target : request.targets) {
-      if (::fnmatch(target.c_str(), index.name.c_str(), FNM_PERIOD) == 0)
-        wanted = ++by_target[target] <= request.sample || wanted;
-    }
-    const bool is_first =
-        families.insert(index.created_version + " " + FamilyOf(index.name)).second;
-    if (is_first && !wanted) family_bytes += index.bytes;
-    return !wanted && !(is_first && family_bytes <= kFamilyBytes);
-  });
-  std::sort(all.begin(), all.end(),
-            [](const RehearsedIndex& a, const RehearsedIndex& b) { return a.name < b.name; });
-  return all;
-}
-
-Status ChooseIndices(const RehearsalRequest& request, const ClusterObservation& cluster,
-                     RehearsalPlan* plan) {
-  const std::vector<std::string>& held = plan->snapshot.indices;
-  for (const std::string& name : request.indices) {
-    if (std::find(held.begin(), held.end(), name) != held.end()) continue;
-    return InvalidArgument("snapshot " + plan->snapshot.name + " has no index '" + name +
-                           "': drover snapshot show " + plan->cluster + " " +
-                           ShellArguments({plan->snapshot.name}));
-  }
-  std::vector<RehearsedIndex> wanted;
-  for (const std::string& name : request.indices.empty() ? held : request.indices) {
-    if (NeedsAdmin(name)) {
-      plan->left_alone.push_back({name, kWithoutSecurity});
-    } else {
-      wanted.push_back(Described(name, cluster));
-    }
-  }
-  const bool all = request.all_indices || !request.indices.empty();
-  plan->indices = all ? std::move(wanted) : Sampled(std::move(wanted), request);
-  return OkStatus();
-}
 
 // A repository of files is where the member has it; others are reached by the network.
 Status CheckRepository(const RepositoryView& repository, const Match& match) {
@@ -155,22 +56,46 @@ Status CheckRepository(const RepositoryView& repository, const Match& match) {
       ": nothing is mounted there, so the rehearsal container cannot read it");
 }
 
-uint64_t DiskNeeded(const RehearsalPlan& plan) {
-  uint64_t bytes = kOwnDisk + kImageDisk;
-  for (const RehearsedIndex& index : plan.indices) bytes += index.bytes + index.bytes / 10;
-  return bytes;
+Watermark WatermarkOf(const ClusterObservation& cluster) {
+  return cluster.disk_threshold_enabled ? ParseWatermark(HighWatermarkOf(cluster)) : Watermark();
+}
+
+// What must stay free besides the indexes. A live node may use the same disk.
+uint64_t DiskReserve(const DiskView& disk, const Watermark& mark) {
+  const double kept = std::max(
+      static_cast<double>(disk.total_bytes) * (100 - mark.used_percent) / 100, mark.free_bytes);
+  return kOwnDisk + std::max(kImageDisk, static_cast<uint64_t>(kept));
+}
+
+// How many bytes of indexes fit on the best host.
+uint64_t SpaceForIndexes(const RehearsalRequest& request, const ClusterSpec& spec,
+                         const World& world, const Watermark& mark) {
+  uint64_t most = 0;
+  for (const auto& member : spec.members) {
+    const HostView* host = world.Host(member.host);
+    if (host == nullptr || !host->connected ||
+        (!request.host.empty() && host->name != request.host))
+      continue;
+    if (host->disks.empty()) return UINT64_MAX;
+    const DiskView& disk = host->disks[0];
+    most = std::max(most, disk.free_bytes - std::min(disk.free_bytes, DiskReserve(disk, mark)));
+  }
+  return most / 11 * 10;
 }
 
 // Why the host has no room; empty where it has, or does not say.
-std::string LacksRoom(const HostView& host, uint64_t disk) {
+std::string LacksRoom(const HostView& host, const RehearsalPlan& plan) {
   const uint64_t memory = host.memory_available_bytes;
   if (memory != 0 && memory < kMemory) {
     return host.name + " has " + MiB(memory) + " of memory free, and the node needs " +
            MiB(kMemory);
   }
-  if (!host.disks.empty() && host.disks[0].free_bytes < disk) {
+  if (host.disks.empty()) return "";
+  uint64_t disk = DiskReserve(host.disks[0], plan.watermark);
+  for (const RehearsedIndex& index : plan.indices) disk += index.bytes + index.bytes / 10;
+  if (host.disks[0].free_bytes < disk) {
     return host.name + " has " + MiB(host.disks[0].free_bytes) + " free at " + host.disks[0].path +
-           ", and image and indexes need about " + MiB(disk);
+           ", and the image, the indexes and the high disk watermark need about " + MiB(disk);
   }
   return "";
 }
@@ -191,7 +116,7 @@ std::string Obstacle(const Match& match, const RehearsalPlan& plan) {
   }
   if (const Status shared = CheckRepository(plan.repository, match); !shared.ok())
     return Message(shared);
-  return LacksRoom(*match.host, DiskNeeded(plan));
+  return LacksRoom(*match.host, plan);
 }
 
 StatusOr<Match> ChooseMember(const RehearsalRequest& request, const ClusterSpec& spec,
@@ -265,6 +190,16 @@ StatusOr<Version> TargetOf(const RehearsalRequest& request) {
                          "' is not a version: expected three numbers such as 3.8.0");
 }
 
+Status CheckStep(const Match& match, const Version& to) {
+  const Version from = ParseVersion(match.node->version).value_or(to);
+  if (to < from || to.major > from.major + 1) {
+    return FailedPrecondition(
+        to.ToString() + " cannot open the data of " + from.ToString() +
+        (to < from ? ", which is newer" : "; rehearse the next major version first"));
+  }
+  return OkStatus();
+}
+
 // `plan` has its version.
 Status PlaceOn(const Match& match, const RehearsalRequest& request, RehearsalPlan* plan) {
   plan->host = match.spec->host;
@@ -282,36 +217,6 @@ Status PlaceOn(const Match& match, const RehearsalRequest& request, RehearsalPla
   }
   plan->image = WithTag(match.service->image, plan->version);
   return OkStatus();
-}
-
-// Empty if it should open.
-std::string WhyNotInCopy(const IndexView& index, const ClusterObservation& cluster) {
-  if (NeedsAdmin(index.name)) return kWithoutSecurity;
-  if (!index.open) return "it is closed";
-  const auto store = index.settings.find("index.store.type");
-  if (store != index.settings.end() && store->second == "remote_snapshot")
-    return "the copy cannot reach its repository";
-  const bool is_red = std::ranges::any_of(cluster.shards, [&index](const ShardView& shard) {
-    return shard.primary && shard.state != ShardState::kStarted && shard.index == index.name;
-  });
-  return is_red ? "a primary shard is not started" : "";
-}
-
-Status ChooseCopiedIndices(const RehearsalRequest& request, const ClusterObservation& cluster,
-                           RehearsalPlan* plan) {
-  std::set<std::string> unknown(request.indices.begin(), request.indices.end());
-  for (const IndexView& index : cluster.indices) {
-    if (unknown.erase(index.name) == 0 && !request.indices.empty()) continue;
-    if (const std::string why = WhyNotInCopy(index, cluster); !why.empty()) {
-      plan->left_alone.push_back({index.name, why});
-    } else {
-      plan->indices.push_back({index.name, index.created_version, index.docs});
-    }
-  }
-  std::ranges::sort(plan->indices, {}, &RehearsedIndex::name);
-  if (unknown.empty()) return OkStatus();
-  return InvalidArgument("cluster " + plan->cluster + " has no index '" + *unknown.begin() +
-                         "': drover index ls " + plan->cluster);
 }
 
 void DescribeNode(const std::string& id, const Match& match, const Version& to,
@@ -349,25 +254,26 @@ StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequ
                                       const RepositoryView& repository, const World& world) {
   DROVER_ASSIGN_OR_RETURN(const Version to, TargetOf(request));
   if (!world.cluster_error.empty()) return Unavailable(world.cluster_error);
-  DROVER_RETURN_IF_ERROR(CheckSnapshot(snapshot, to));
+  const bool exists = request.snapshot != RehearsalRequest::Snapshot::kToBeTaken;
+  if (exists) DROVER_RETURN_IF_ERROR(CheckRestorable(snapshot, to.ToString()));
   RehearsalPlan plan;
   plan.cluster = spec.name;
   plan.version = to.ToString();
   plan.snapshot = snapshot;
   plan.repository = repository;
-  DROVER_RETURN_IF_ERROR(ChooseIndices(request, world.cluster, &plan));
+  plan.watermark = WatermarkOf(world.cluster);
+  DROVER_RETURN_IF_ERROR(ChooseIndices(
+      request, world.cluster, SpaceForIndexes(request, spec, world, plan.watermark), &plan));
   DROVER_ASSIGN_OR_RETURN(const Match match, ChooseMember(request, spec, world, plan));
   DROVER_RETURN_IF_ERROR(PlaceOn(match, request, &plan));
-  if (const size_t others = snapshot.indices.size() - plan.indices.size() - plan.left_alone.size();
-      others > 0 && request.indices.empty()) {
-    plan.left_out.push_back("The sample leaves out " + std::to_string(others) +
-                            " of the snapshot's indexes; add --all-indices for them.");
+  if (!exists) DROVER_RETURN_IF_ERROR(CheckStep(match, to));
+  if (exists && plan.Compares())
+    DROVER_RETURN_IF_ERROR(CheckRestorable(snapshot, plan.current_version));
+  plan.has_older_snapshot = request.snapshot != RehearsalRequest::Snapshot::kJustTaken;
+  if (plan.has_older_snapshot) {
+    plan.left_out.push_back("The snapshot is from " + FormatTime(snapshot.started_at) +
+                            ". To include later changes: drover snapshot create " + spec.name);
   }
-  if (plan.Compares() && std::ranges::any_of(plan.indices, [](const RehearsedIndex& index) {
-        return index.name.starts_with(".ds-");
-      }))
-    plan.left_out.emplace_back(
-        "Data streams are restored as plain indexes, so a search cannot name one.");
   DescribeNode(id, match, to, &plan);
   return plan;
 }
@@ -385,13 +291,8 @@ StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const std::string& id, const Rehears
   plan.cluster = spec.name;
   plan.version = to.ToString();
   DROVER_ASSIGN_OR_RETURN(const Match match, ChooseMember(request, spec, world, plan));
-  const Version from = ParseVersion(match.node->version).value_or(to);
-  if (to < from || to.major > from.major + 1) {
-    return FailedPrecondition(
-        to.ToString() + " cannot open the data of " + from.ToString() +
-        (to < from ? ", which is newer" : "; rehearse the next major version first"));
-  }
-  DROVER_RETURN_IF_ERROR(ChooseCopiedIndices(request, world.cluster, &plan));
+  DROVER_RETURN_IF_ERROR(CheckStep(match, to));
+  DROVER_RETURN_IF_ERROR(ChooseIndices(request, world.cluster, 0, &plan));
   DROVER_RETURN_IF_ERROR(PlaceOn(match, request, &plan));
   plan.data_paths = DataPaths(*match.service, match.node);
   if (MountOf(*match.service->container, plan.data_paths.front()) == nullptr) {
@@ -401,8 +302,7 @@ StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const std::string& id, const Rehears
                               printed::Repair(spec.name) + " --move-data");
   }
   plan.left_out_mounts = match.node->repo_paths;
-  if (world.cluster.disk_threshold_enabled)
-    plan.watermark = ParseWatermark(HighWatermarkOf(world.cluster));
+  plan.watermark = WatermarkOf(world.cluster);
   AddCommonSettings(id, *match.node, &plan);
   return plan;
 }
@@ -418,7 +318,10 @@ Status CheckHost(const RehearsalPlan& plan, const ProjectView& project) {
 }
 
 std::string RehearsedName(const std::string& index) {
-  return index.starts_with('.') ? "drover-rehearsal" + index : index;
+  if (index.starts_with(kInsightsPrefix)) return "drover-rehearsal." + index;
+  const bool is_of_plugin =
+      index.starts_with('.') && !IsUserIndex(index) && !index.starts_with(".kibana");
+  return is_of_plugin ? "drover-rehearsal" + index : index;
 }
 
 std::string RehearsalRemedy(const RehearsalPlan& plan, const RehearsedIndex& index) {
@@ -427,7 +330,7 @@ std::string RehearsalRemedy(const RehearsalPlan& plan, const RehearsedIndex& ind
     return "reindex it before the upgrade: drover index reindex " + plan.cluster + " " +
            ShellArguments({index.name});
   }
-  return std::string("fix the reported problem in the cluster or delete the index, then ") +
+  return std::string("fix the reported problem in the cluster, then ") +
          (plan.IsOnCopy() ? "" : "take a new snapshot and ") + "rehearse again";
 }
 

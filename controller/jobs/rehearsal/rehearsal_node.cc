@@ -3,7 +3,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "controller/jobs/rehearsal/generated_searches.h"
 #include "controller/jobs/rehearsal/rehearsal.h"
+#include "controller/jobs/rehearsal/search_results.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -60,14 +62,18 @@ class RestRehearsalNode final : public RehearsalNode {
     const RestRequest settings{.path = "/_cluster/settings?flat_settings=true", .timeout = kQuick};
     DROVER_ASSIGN_OR_RETURN(const json now, Ask(settings));
     std::vector<std::string> archived;
+    json kept = {{"*", nullptr}};
     for (const auto& [name, value] : At(now, {"persistent"}).items()) {
+      if (name.starts_with("search.") || name.starts_with("indices.query.") ||
+          name.starts_with("script."))
+        kept[name] = value;
       if (name.starts_with(kArchived)) archived.push_back(name.substr(sizeof(kArchived) - 1));
     }
     // An update of other settings fails as long as archived ones are there.
-    for (const char* names : {"archived.*", "*"}) {
+    for (const json& change : {json{{"archived.*", nullptr}}, kept}) {
       const RestRequest clear{.method = "PUT",
                               .path = "/_cluster/settings",
-                              .body = Dump({{"persistent", {{names, nullptr}}}}),
+                              .body = Dump({{"persistent", change}}),
                               .timeout = kLongest};
       DROVER_RETURN_IF_ERROR(Ask(clear).status());
     }
@@ -105,7 +111,7 @@ class RestRehearsalNode final : public RehearsalNode {
     const std::string path = "/" + Escape(name);
     ServedIndex served;
     const RestRequest settings{.path = path +
-                                       "/_settings?flat_settings=true&expand_wildcards=all&"
+                                       "?flat_settings=true&expand_wildcards=all&"
                                        "ignore_unavailable=true",
                                .timeout = kQuick};
     DROVER_ASSIGN_OR_RETURN(const json found, Ask(settings));
@@ -123,21 +129,31 @@ class RestRehearsalNode final : public RehearsalNode {
     DROVER_ASSIGN_OR_RETURN(const json stats,
                             Ask({.path = path + "/_stats/docs", .timeout = kQuick}));
     served.documents = Unsigned(At(stats, {"_all", "primaries", "docs", "count"}));
-    served.search_failure = Search(path);
+    served.search_failure = Search(path, At(found, {name.c_str(), "settings"}));
+    served.field_types = jobs::FieldsByType(At(found, {name.c_str(), "mappings"})).size();
     for (const auto& [key, value] : At(found, {name.c_str(), "settings"}).items()) {
       if (key.starts_with(kArchived)) served.archived.push_back(key.substr(sizeof(kArchived) - 1));
     }
     return served;
   }
 
+  Status AddAlias(const std::string& index, const std::string& alias) override {
+    return Ask({.method = "PUT",
+                .path = "/" + Escape(index) + "/_alias/" + Escape(alias),
+                .timeout = kLongest})
+        .status();
+  }
+
+  Status StopJobs() override {
+    DROVER_RETURN_IF_ERROR(Disable("cluster.routing.allocation.disk.threshold_enabled"));
+    // Only a node with the plugin knows these.
+    Disable("plugins.index_state_management.enabled").IgnoreError();
+    for (const std::string metric : {"latency", "cpu", "memory"})
+      Disable("search.insights.top_queries." + metric + ".enabled").IgnoreError();
+    return OkStatus();
+  }
+
   StatusOr<bool> HasRecovered() override {
-    if (!is_quiet_) {
-      // This fails until the node has read its cluster state.
-      DROVER_RETURN_IF_ERROR(Disable("cluster.routing.allocation.disk.threshold_enabled"));
-      // Only a node with the plugin knows it.
-      Disable("plugins.index_state_management.enabled").IgnoreError();
-      is_quiet_ = true;
-    }
     const RestRequest request{
         .path =
             "/_cluster/health?wait_for_events=languid&wait_for_no_initializing_shards=true"
@@ -191,22 +207,21 @@ class RestRehearsalNode final : public RehearsalNode {
     return SuccessJson(request, answer);
   }
 
-  std::string Search(const std::string& path) {
+  std::string Search(const std::string& path, const json& settings) {
     const RestRequest request{.method = "POST",
-                              .path = path + "/_search?size=1&filter_path=_shards",
+                              .path = path + "/_search?filter_path=_shards&size=" +
+                                      (jobs::IsRollup(settings) ? "0&" : "1&") +
+                                      jobs::WithoutPipeline(settings),
                               .body = R"({"query":{"match_all":{}}})",
                               .timeout = kLongest};
     const StatusOr<json> answer = Ask(request);
     if (!answer.ok()) return Message(answer.status());
-    if (Integer(At(*answer, {"_shards", "failed"})) == 0) return "";
-    for (const json& failure : At(*answer, {"_shards", "failures"})) {
-      return Text(At(failure, {"reason", "type"})) + ": " + Text(At(failure, {"reason", "reason"}));
-    }
-    return "some of its shards do not answer a search";
+    const std::string shards = jobs::FailedShards(*answer);
+    return shards.empty() ? "" : "a search fails on " + shards;
   }
 
   RestClient client_;
-  bool is_quiet_ = false, was_idle_ = false;
+  bool was_idle_ = false;
 };
 
 }  // namespace

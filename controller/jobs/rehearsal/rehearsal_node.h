@@ -18,6 +18,7 @@ struct ServedIndex {
   uint64_t documents = 0;
   std::string search_failure;         // of a search over all of it; empty where it succeeds
   std::vector<std::string> archived;  // settings that the node's version does not know
+  size_t field_types = 0;
 };
 
 // Every call blocks; errors are those of cluster_api.h, with the node's own words.
@@ -30,8 +31,8 @@ class RehearsalNode {
   // state is empty where the node does not see it.
   virtual StatusOr<rollout::SnapshotView> FindSnapshot(const std::string& repository,
                                                        const std::string& name) = 0;
-  // Settings and templates. The settings are taken away again, so that none of them rules the
-  // rehearsal; the names of those that the node's version does not know.
+  // Settings and templates. The settings are taken away again, except those that
+  // decide what a search may do; the names of those that the node's version does not know.
   virtual StatusOr<std::vector<std::string>> RestoreGlobalState(const std::string& repository,
                                                                 const std::string& snapshot) = 0;
   // As rollout::RehearsedName(index): without replicas, allocation filters and blocks.
@@ -40,8 +41,11 @@ class RehearsalNode {
   virtual StatusOr<RestoreProgress> LookAtRestore(const std::string& index) = 0;
   // By its name on the node.
   virtual StatusOr<ServedIndex> LookAtIndex(const std::string& name) = 0;
-  // Of a node that has started on existing data: whether every shard has started or failed. It
-  // also stops what would change the indexes by itself.
+  virtual Status AddAlias(const std::string& index, const std::string& alias) = 0;
+  // Stops what would change the indexes by itself. It fails until the node has read its cluster
+  // state.
+  virtual Status StopJobs() = 0;
+  // Of a node that has started on existing data: whether every shard has started or failed.
   virtual StatusOr<bool> HasRecovered() = 0;
   // Flushes, and says whether no merge runs. The segments then stay as they are.
   virtual StatusOr<bool> Settle() = 0;

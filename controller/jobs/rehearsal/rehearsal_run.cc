@@ -64,26 +64,7 @@ void Describe(const rollout::RehearsalPlan& plan, const std::string& container,
   }
 }
 
-// A file of searches that shows nothing must not pass.
-bool Passes(const pb::RehearsalComparison& comparison) {
-  bool has_given = false, has_compared_given = false;
-  for (const auto* requests : {&comparison.searches(), &comparison.writes()}) {
-    for (const pb::ComparedRequest& one : *requests) {
-      if (one.result() == pb::COMPARISON_RESULT_DIFFERENT) return false;
-      if (one.source() != pb::SEARCH_SOURCE_GIVEN) continue;
-      has_given = true;
-      has_compared_given = has_compared_given || one.result() == pb::COMPARISON_RESULT_SAME;
-    }
-  }
-  return !has_given || has_compared_given;
-}
-
 }  // namespace
-
-bool IsPassing(const Status& status) {
-  return status.code() == StatusCode::kUnavailable ||
-         status.code() == StatusCode::kDeadlineExceeded;
-}
 
 grpc::Status RehearsalRefusal(const Status& status, const std::string& host) {
   driver::Refusal refusal;
@@ -108,7 +89,8 @@ RehearsalRun::RehearsalRun(std::shared_ptr<RehearsalHost> host,
       hold_(std::move(hold)),
       limits_(limits),
       later_(std::move(later)),
-      comparison_(order_.searches, order_.now),
+      indexes_(order_.plan),
+      comparison_(order_.searches, order_.plan, indexes_),
       round_(order_.plan.Compares() ? Round::kCurrent : Round::kTarget) {}
 
 Found RehearsalRun::Tell(const std::string& text, pb::RehearseResponse* message) const {
@@ -149,16 +131,10 @@ Found RehearsalRun::Do(pb::RehearseResponse* message) {
       return Prepare(message);
     case Step::kBoot:
       return Boot(message);
-    case Step::kRecover:
-      return Recover(message);
-    case Step::kRepository:
-      return Repository(message);
-    case Step::kGlobalState:
-      return GlobalState(message);
-    case Step::kRestore:
-      return Restore(message);
-    case Step::kWatch:
-      return Watch(message);
+    case Step::kLoad:
+      return Load(message);
+    case Step::kOpen:
+      return Open(message);
     case Step::kSettle:
       return Settle(message);
     case Step::kSearch:
@@ -181,20 +157,14 @@ Found RehearsalRun::GiveUp(const Status& status, pb::RehearseResponse* message) 
   return Do(message);
 }
 
-void RehearsalRun::Note(const std::string& subject, const std::string& text,
-                        const std::string& remedy, pb::RehearseResponse* message) {
-  pb::RehearsalFinding* finding = message->add_findings();
-  finding->set_subject(subject);
-  finding->set_text(text);
-  finding->set_remedy(remedy);
-}
-
 Found RehearsalRun::Fail(const std::string& subject, const std::string& text,
                          pb::RehearseResponse* message) {
-  Note(subject, round_ == Round::kTarget ? text : "with the current version, " + text, "", message);
-  message->mutable_findings()->rbegin()->set_fails(true);
-  message->set_text(subject + ": " + message->findings().rbegin()->text());
-  passed_ = false;
+  pb::RehearsalFinding& finding = AddFinding(
+      subject, round_ == Round::kTarget ? text : "with the current version, " + text, "", message);
+  finding.set_fails(true);
+  if (round_ != Round::kTarget) finding.set_incomplete(true);
+  message->set_text(subject + ": " + finding.text());
+  has_failed_ = true;
   step_ = Step::kRemove;
   return Found::Message();
 }
@@ -212,10 +182,11 @@ Found RehearsalRun::NodeEnded(const RehearsalView& view, pb::RehearseResponse* m
   if (!view.error.ok()) return GiveUp(view.error, message);
   // One such index keeps a node from starting on its data.
   const rollout::Version target = rollout::ParseVersion(version()).value_or(rollout::Version());
-  for (; order_.plan.IsOnCopy() && step_ == Step::kBoot && next_ < order_.plan.indices.size();
-       ++next_) {
-    if (rollout::IndexIsTooOld(index().created_version, target))
-      AddIndex({}, version() + " cannot open an index of that version", message);
+  for (const rollout::RehearsedIndex& index : order_.plan.indices) {
+    if (order_.plan.IsOnCopy() && step_ == Step::kBoot &&
+        rollout::IndexIsTooOld(index.created_version, target))
+      indexes_.OnTarget(index, {.failure = version() + " cannot open an index of that version"},
+                        message);
   }
   std::string text = view.oom_killed ? "it was killed for lack of memory"
                      : view.exit_code < 0
@@ -223,7 +194,14 @@ Found RehearsalRun::NodeEnded(const RehearsalView& view, pb::RehearseResponse* m
                          : "it exited with exit code " + std::to_string(view.exit_code);
   const size_t first = view.log.size() > kLogLines ? view.log.size() - kLogLines : 0;
   for (size_t i = first; i < view.log.size(); ++i) text += "\n" + view.log[i];
-  return Fail("node", text, message);
+  Found failed = Fail("node", text, message);
+  if (view.oom_killed || text.find("java.lang.OutOfMemoryError") != std::string::npos) {
+    pb::RehearsalFinding& finding = *message->mutable_findings()->rbegin();
+    finding.set_incomplete(true);
+    finding.set_remedy(
+        "the temporary node has too little memory; choose fewer indexes with --indices");
+  }
+  return failed;
 }
 
 Found RehearsalRun::Trouble(const Status& status, pb::RehearseResponse* message) {
@@ -311,9 +289,10 @@ Found RehearsalRun::Boot(pb::RehearseResponse* message) {
     }
   }
   node_ = make_node_("the rehearsal's node on " + order_.plan.host, *confirmed);
+  data_ = MakeRehearsalData(order_.plan, *node_, limits_);
   comparison_.Use(*confirmed);
-  step_ = order_.plan.IsOnCopy() ? Step::kRecover : Step::kRepository;
-  since_ = Ticks::now();
+  if (const Status stopped = node_->StopJobs(); !stopped.ok()) return Trouble(stopped, message);
+  step_ = Step::kLoad;
   return Tell("the node of " + reported + " is up", message);
 }
 
@@ -322,6 +301,47 @@ Found RehearsalRun::Refuse(const std::string& why, pb::RehearseResponse* message
   return GiveUp(FailedPrecondition("not rehearsed: Drover cannot use a temporary node of " + image +
                                    ", because " + why + ". It has written nothing to that node"),
                 message);
+}
+
+Found RehearsalRun::Load(pb::RehearseResponse* message) {
+  pb::RehearseResponse notes;
+  const StatusOr<bool> ready = data_->Prepare(&notes);
+  if (IsPassing(ready.status())) return Trouble(ready.status(), message);
+  if (!ready.ok())
+    return order_.plan.IsOnCopy() ? Trouble(ready.status(), message)
+                                  : Fail("repository", Message(ready.status()), message);
+  away_since_.reset();
+  if (!*ready) return Wait();
+  for (pb::RehearsalFinding& finding : *notes.mutable_findings()) {
+    if (round_ == Round::kCurrent && finding.fails()) current_rejects_state_ = true;
+    if (round_ != Round::kTarget) continue;
+    if (current_rejects_state_) finding.set_fails(false);
+    has_failed_ = has_failed_ || finding.fails();
+    *message->add_findings() = finding;
+  }
+  step_ = Step::kOpen;
+  return Tell("the node has read the cluster's state", message);
+}
+
+Found RehearsalRun::Open(pb::RehearseResponse* message) {
+  const std::vector<rollout::RehearsedIndex>& all = order_.plan.indices;
+  while (round_ == Round::kControl && next_ < all.size() &&
+         !comparison_.IndexesToRepeat().contains(all[next_].name))
+    ++next_;
+  if (next_ == all.size()) {
+    step_ = round_ != Round::kTarget ? Step::kSettle
+            : order_.plan.Compares() ? Step::kSearch
+                                     : Step::kRemove;
+    since_ = Ticks::now();
+    return Do(message);
+  }
+  const auto opened = data_->Open(all[next_]);
+  if (!opened.ok()) return Trouble(opened.status(), message);
+  away_since_.reset();
+  if (!*opened) return Wait();
+  if (round_ == Round::kCurrent) indexes_.OnCurrent(all[next_], **opened);
+  if (round_ == Round::kTarget) indexes_.OnTarget(all[next_], **opened, message);
+  return Tell("checked index " + all[next_++].name, message);
 }
 
 Found RehearsalRun::Settle(pb::RehearseResponse* message) {
@@ -338,7 +358,7 @@ Found RehearsalRun::SendSearches(pb::RehearseResponse* message) {
   for (const auto until = Ticks::now() + limits_.poll; Ticks::now() < until;) {
     const StatusOr<bool> done = round_ == Round::kCurrent  ? comparison_.Record()
                                 : round_ == Round::kTarget ? comparison_.Compare()
-                                                           : comparison_.RepeatRejectedWrites();
+                                                           : comparison_.Repeat();
     if (!done.ok()) return Trouble(done.status(), message);
     away_since_.reset();
     if (*done) return EndRound(message);
@@ -348,19 +368,15 @@ Found RehearsalRun::SendSearches(pb::RehearseResponse* message) {
 
 Found RehearsalRun::EndRound(pb::RehearseResponse* message) {
   const std::string done =
-      (round_ == Round::kControl ? "Tried the rejected writes on " : "Searched on ") + version();
-  const std::set<std::string> rejected = comparison_.RejectedWrites();
+      (round_ == Round::kControl ? "Repeated what differs on " : "Searched on ") + version();
   step_ = Step::kBegin;
   has_network_ = false;
   if (round_ == Round::kCurrent) {
     round_ = Round::kTarget;
-  } else if (round_ == Round::kTarget && !rejected.empty()) {
+  } else if (round_ == Round::kTarget && !comparison_.IndexesToRepeat().empty()) {
     // The current version cannot open what the target has opened.
     if (const Status ended = host_->End(false); !ended.ok()) return GiveUp(ended, message);
     round_ = Round::kControl;
-    for (const rollout::RehearsedIndex& one : order_.plan.indices) {
-      if (!rejected.contains(one.name)) skipped_.insert(one.name);
-    }
   } else {
     step_ = Step::kRemove;
   }
@@ -373,18 +389,20 @@ Found RehearsalRun::Remove(pb::RehearseResponse* message) {
   const Status ended = host_->End(keep);
   begun_ = false;
   if (!ended.ok()) {
-    Note("node", Message(ended),
-         "its host removes it automatically after it has been unused for " + FormatDuration(kLease),
-         message);
+    AddFinding(
+        "node", Message(ended),
+        "its host removes it automatically after it has been unused for " + FormatDuration(kLease),
+        message);
   }
   if (!failure_.ok()) return Do(message);
   if (order_.wants_comparison) {
     pb::RehearsalComparison& comparison = *message->mutable_comparison() = comparison_.Result();
     for (const std::string& sentence : order_.plan.left_out) comparison.add_left_out(sentence);
-    passed_ = passed_ && Passes(comparison);
+    if (keep && round_ != Round::kTarget)
+      comparison.add_left_out("The kept node runs " + version() + ".");
   }
-  message->set_verdict(passed_ ? pb::REHEARSAL_VERDICT_PASSED : pb::REHEARSAL_VERDICT_FAILED);
-  if (order_.ended) order_.ended(passed_);
+  indexes_.Conclude(has_failed_, comparison_.MissingSearches(), message);
+  if (order_.ended) order_.ended(message->verdict() == pb::REHEARSAL_VERDICT_PASSED);
   return Tell(!ended.ok() ? "the node could not be removed"
               : keep      ? "the node is kept"
                           : "the node is removed, with its data",

@@ -6,7 +6,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +13,7 @@
 #include "controller/jobs/parts.h"
 #include "controller/jobs/rehearsal/comparison.h"
 #include "controller/jobs/rehearsal/rehearsal.h"
+#include "controller/jobs/rehearsal/rehearsal_data.h"
 #include "controller/jobs/rehearsal/rehearsal_host.h"
 #include "controller/jobs/rehearsal/rehearsal_node.h"
 #include "controller/jobs/source.h"
@@ -22,14 +22,6 @@
 namespace drover::jobs {
 
 namespace pb = drover::control::v1;
-
-struct RehearsalLimits {
-  Millis poll{500};
-  Millis boot{300'000};      // from the container's start to the node's first answer
-  Millis stall{300'000};     // without a byte restored
-  Millis away{60'000};       // without an answer of the host or the node
-  Millis recovery{900'000};  // for the shards of a copy to start
-};
 
 // A step of it for each message that is wanted. Not thread safe.
 class RehearsalRun final : public Source<pb::RehearseResponse> {
@@ -45,8 +37,7 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
     // The request says `compare`; whether that is possible is in the plan.
     bool wants_comparison = false;
     bool full_copy = false;
-    std::vector<Search> searches = {};
-    Time now{};
+    Comparison::Input searches = {};
   };
 
   RehearsalRun(std::shared_ptr<RehearsalHost> host, opensearch::RehearsalNodeFactory make_node,
@@ -59,33 +50,16 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
 
  private:
   using Ticks = std::chrono::steady_clock;
-  enum class Step {
-    kBegin,
-    kPrepare,
-    kBoot,
-    kRecover,
-    kRepository,
-    kGlobalState,
-    kRestore,
-    kWatch,
-    kSettle,
-    kSearch,
-    kRemove,
-    kEnd
-  };
-  // A comparison starts the current version first, and again if the target rejects a write.
+  enum class Step { kBegin, kPrepare, kBoot, kLoad, kOpen, kSettle, kSearch, kRemove, kEnd };
+  // A comparison starts the current version first, and again for Comparison::Repeat.
   enum class Round : uint8_t { kCurrent, kTarget, kControl };
 
   Found Do(pb::RehearseResponse* message);
   Found Begin(pb::RehearseResponse* message);
   Found Prepare(pb::RehearseResponse* message);
   Found Boot(pb::RehearseResponse* message);
-  Found Recover(pb::RehearseResponse* message);
-  Found Repository(pb::RehearseResponse* message);
-  Found GlobalState(pb::RehearseResponse* message);
-  Found Restore(pb::RehearseResponse* message);
-  Found Watch(pb::RehearseResponse* message);
-  Found Inspect(pb::RehearseResponse* message);
+  Found Load(pb::RehearseResponse* message);
+  Found Open(pb::RehearseResponse* message);
   Found Settle(pb::RehearseResponse* message);
   Found SendSearches(pb::RehearseResponse* message);
   Found EndRound(pb::RehearseResponse* message);
@@ -102,15 +76,6 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   // The node is not what the rehearsal needs.
   Found Refuse(const std::string& why, pb::RehearseResponse* message);
   Found NodeEnded(const fleet::RehearsalView& view, pb::RehearseResponse* message);
-  // The present index is done with; a text means that it did not come up.
-  Found Report(const opensearch::ServedIndex& served, const std::string& text,
-               pb::RehearseResponse* message);
-  void AddIndex(const opensearch::ServedIndex& served, const std::string& text,
-                pb::RehearseResponse* message);
-  void Note(const std::string& subject, const std::string& text, const std::string& remedy,
-            pb::RehearseResponse* message);
-  const rollout::RehearsedIndex& index() const { return order_.plan.indices[next_]; }
-  [[nodiscard]] std::string NameOnNode() const;
   [[nodiscard]] const std::string& version() const {
     return round_ == Round::kTarget ? order_.plan.version : order_.plan.current_version;
   }
@@ -122,24 +87,22 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   std::unique_ptr<driver::ClusterLock> hold_;
   const RehearsalLimits limits_;
   const Later later_;
+  std::unique_ptr<RehearsalData> data_;  // of `node_`
+  IndexResults indexes_;
   Comparison comparison_;
   Round round_;
-  std::set<std::string> skipped_;  // indexes that this round leaves out
   Step step_ = Step::kBegin;
   uint32_t starts_ = 0;
   bool has_network_ = false;  // only after this version has started without one
   bool begun_ = false;
-  bool passed_ = true;
+  bool has_failed_ = false;  // by a finding
+  bool current_rejects_state_ = false;
   size_t next_ = 0;  // of the indexes
   Status failure_;   // what the call ends with, once the container is removed
   std::string last_text_;
   Ticks::time_point next_look_{}, since_{}, step_began_ = Ticks::now();
   std::optional<Ticks::time_point> away_since_;
-  opensearch::RestoreProgress last_;
 };
-
-// The host or the node may answer the next time.
-bool IsPassing(const Status& status);
 
 // What a refusal is to a program: by the host's policy, by a check, or a host that is away.
 grpc::Status RehearsalRefusal(const Status& status, const std::string& host);

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cmath>
 #include <nlohmann/json.hpp>
-#include <set>
 
 #include "controller/opensearch/parse/json_access.h"
 
@@ -15,154 +14,194 @@ namespace {
 using nlohmann::json;
 using opensearch::At;
 using opensearch::Integer;
-using opensearch::ParseJson;
 using opensearch::Text;
-using opensearch::WireAnswer;
 
-// Sums depend on the order of their terms.
-constexpr double kRoundingTolerance = 1e-6;
-constexpr double kEstimateTolerance = 0.05;
+constexpr char kErrorBound[] = "doc_count_error_upper_bound";
 
 std::string CauseOf(const json& error) {
   const json& causes = At(error, {"root_cause"});
   const json& cause = causes.is_array() && !causes.empty() ? causes.front() : error;
-  std::string text = cause.is_object()
-                         ? Text(At(cause, {"type"})) + ": " + Text(At(cause, {"reason"}))
-                         : Text(cause);
+  std::string text = Text(cause.is_object() ? At(cause, {"type"}) : cause);
+  if (const std::string reason = Text(At(cause, {"reason"})); !reason.empty())
+    text += ": " + reason;
+  // The preview is a value of a document.
   static const RE2 beginning("(?s)^(.{0,300})");
-  RE2::PartialMatch(std::string(text), beginning, &text);
+  RE2::PartialMatch(text.substr(0, text.find(". Preview of field's value")), beginning, &text);
   return text;
 }
 
-std::string HitsInWords(int64_t count, bool at_least) {
-  return (at_least ? "at least " : "") + (count == 0 ? "no" : std::to_string(count)) +
-         (count == 1 ? " hit" : " hits");
+std::string TotalInWords(const json& total) {
+  if (total.is_null()) return "no total";
+  const int64_t count = Integer(total.is_object() ? At(total, {"value"}) : total);
+  return (At(total, {"relation"}) == "gte" ? "at least " : "") +
+         (count == 0 ? "no" : std::to_string(count)) + (count == 1 ? " hit" : " hits");
 }
 
-// A version may stop counting sooner.
-std::string ChangedTotal(const json& before, const json& after) {
-  const auto count = [](const json& answer) {
-    return Integer(answer.contains("count") ? answer["count"]
-                                            : At(answer, {"hits", "total", "value"}));
-  };
-  const auto at_least = [](const json& answer) {
-    return At(answer, {"hits", "total", "relation"}) == "gte";
-  };
-  if (count(before) == count(after) || at_least(count(before) < count(after) ? before : after))
-    return "";
-  return HitsInWords(count(before), at_least(before)) + " before, " +
-         HitsInWords(count(after), at_least(after)) + " now";
+bool IsSameDocument(const json& one, const json& other) {
+  return std::ranges::all_of(std::array{">id", "_index", "_nested"},
+                             [&](const char* key) { return At(one, {key}) == At(other, {key}); });
 }
 
-std::string ChangedHits(const json& before, const json& after) {
-  const auto id = [](const json& hits, size_t i) {
-    return i < hits.size() ? "ID " + Text(At(hits[i], {"_id"})) : "missing";
-  };
-  const auto is_same = [](const json& one, const json& other) {
-    return At(one, {"_id"}) == At(other, {"_id"}) && At(one, {"_index"}) == At(other, {"_index"});
-  };
-  for (size_t i = 0; i < std::max(before.size(), after.size()); ++i) {
-    if (i < std::min(before.size(), after.size()) && is_same(before[i], after[i])) continue;
-    const bool is_reordered =
-        std::is_permutation(before.begin(), before.end(), after.begin(), after.end(), is_same);
-    return (is_reordered ? "the same hits in another order: hit " : "hit ") +
-           std::to_string(i + 1) + " was " + id(before, i) + ", and is " +
-           (id(before, i) == id(after, i) ? "from another index" : id(after, i)) + " now";
+// Whether the hit that was at `place` may have lost it only to one of equal rank.
+bool IsTied(const json& before, const json& after, size_t place) {
+  const json& rank = At(after[place], {">rank"});
+  const auto moved = std::find_if(after.begin(), after.end(), [&](const json& hit) {
+    return IsSameDocument(hit, before[place]);
+  });
+  const auto has_rank = [&rank](const json& hit) { return At(hit, {">rank"}) == rank; };
+  return !rank.is_null() && has_rank(moved == after.end() ? after.back() : *moved) &&
+         std::count_if(after.begin(), after.end(), has_rank) > 1;
+}
+
+// Words the commonest difference. ChangedValue finds the others.
+std::string ChangedOrder(const json& before, const json& after) {
+  if (!before.is_array() || !after.is_array()) return "";
+  if (after.empty() && !before.empty()) return "no hits are returned now";
+  for (size_t i = 0; i < std::min(before.size(), after.size()); ++i) {
+    if (IsSameDocument(before[i], after[i])) continue;
+    const std::string was = Text(At(before[i], {">id"}));
+    const std::string is = Text(At(after[i], {">id"}));
+    const std::string text = "hit " + std::to_string(i + 1) +
+                             (was == is ? " is from another index now"
+                                        : " was ID " + was + ", and is ID " + is + " now");
+    if (IsTied(before, after, i))
+      return text +
+             ". The total is unchanged, and these hits are tied on the new version; a sort on a "
+             "unique field makes their order stable";
+    return std::is_permutation(before.begin(), before.end(), after.begin(), after.end(),
+                               IsSameDocument)
+               ? "the same hits in another order: " + text
+               : text;
   }
   return "";
 }
 
-// With typed_keys, the name of an aggregation is "type#name".
-std::string NameInKey(const std::string& key) { return key.substr(key.find('#') + 1); }
+// Where two values are compared, and how far they may differ there.
+struct AnswerPlace {
+  std::string path, key = {};
+  bool is_estimate = false;
+  int64_t count_error = 0;  // what the enclosing list of terms states
+};
 
-bool IsIgnored(const std::string& key) {
-  static const std::set<std::string> keys = {"_score",  "max_score",    "score",
-                                             "_source", "sort",         "highlight",
-                                             "fields",  "_explanation", "values_as_string"};
-  return keys.contains(key) || (key.ends_with("_as_string") && key != "key_as_string");
+bool IsWithinTolerance(const json& before, const json& after, const AnswerPlace& place) {
+  constexpr double kEstimate = 0.05;
+  constexpr double kRounding = 1e-9;  // a sum depends on the order of its terms
+  constexpr double kLargestExact = 0x1p53;
+  if (!before.is_number() || !after.is_number() || place.key == "key") return false;
+  const double was = before.get<double>();
+  const double is = after.get<double>();
+  const double size = std::max(std::abs(was), std::abs(is));
+  if (place.key.ends_with("doc_count"))
+    return std::abs(was - is) <= static_cast<double>(place.count_error);
+  if (place.is_estimate) return std::abs(was - is) <= kEstimate * size;
+  const bool is_whole = was == std::round(was) && is == std::round(is) && size < kLargestExact;
+  return before.is_number_float() && !is_whole && std::abs(was - is) <= kRounding * size;
 }
 
-// Names numbers, but no other value.
-// NOLINTNEXTLINE(misc-no-recursion)
-std::string ChangedPart(const json& before, const json& after, const std::string& path,
-                        double tolerance) {
-  static const RE2 estimates("(.*percentile.*|cardinality|median_absolute_deviation)#.*");
-  if (before.is_number() && after.is_number()) {
-    const double was = before.get<double>();
-    const double is = after.get<double>();
-    const bool is_exact = before.is_number_integer() && tolerance == kRoundingTolerance;
-    if (std::abs(was - is) <= (is_exact ? 0 : tolerance * std::max(std::abs(was), std::abs(is))))
-      return "";
-    return path + " was " + before.dump() + ", and is " + after.dump() + " now";
-  }
-  if (before.type() != after.type() || !before.is_structured())
-    return before == after ? "" : path + (after.is_null() ? " is missing now" : " has changed");
-  if (before.is_array()) {
-    if (before.size() != after.size()) {
-      return path + " had " + std::to_string(before.size()) + " entries, and has " +
-             std::to_string(after.size()) + " now";
-    }
-    for (size_t i = 0; i < before.size(); ++i) {
-      std::string changed =
-          ChangedPart(before[i], after[i], path + "[" + std::to_string(i) + "]", tolerance);
-      if (!changed.empty()) return changed;
-    }
-    return "";
-  }
-  // OpenSearch itself says that these buckets are approximate.
-  for (const json* one : {&before, &after}) {
-    if (Integer(At(*one, {"doc_count_error_upper_bound"})) != 0) return "";
-  }
-  json by_name = json::object();
-  for (const auto& [key, value] : after.items()) by_name[NameInKey(key)] = value;
+std::string ChangedValue(const json& before, const json& after, const AnswerPlace& place);
+
+std::string ChangedObject(const json& before, const json& after, const AnswerPlace& place) {
+  // Elsewhere, a further key is a field of the response that clients ignore.
+  static const RE2 keyed_by_data("buckets|key|after_key|values?|inner_hits");
+  if (after.size() > before.size() && RE2::FullMatch(place.key, keyed_by_data))
+    return place.path + " has further entries now";
+  const int64_t error = before.contains("sum_other_doc_count")
+                            ? std::max({Integer(At(before, {kErrorBound})),
+                                        Integer(At(after, {kErrorBound})), int64_t{0}})
+                        : place.key == "buckets[]" ? place.count_error
+                                                   : 0;
+  static const RE2 added(">(id|rank|score|estimate)");
   for (const auto& [key, value] : before.items()) {
-    if (IsIgnored(key)) continue;
-    const std::string name = NameInKey(key);
-    std::string changed =
-        ChangedPart(value, by_name[name], std::string(path).append(".").append(name),
-                    RE2::FullMatch(key, estimates) ? kEstimateTolerance : tolerance);
+    if (key == kErrorBound || (key.starts_with('>') && RE2::FullMatch(key, added))) continue;
+    // The number that it formats decides.
+    const std::string number = key.substr(0, key.rfind("_as_string"));
+    if (number != key && before.contains(number) && before[number] != At(after, {number.c_str()}))
+      continue;
+    const AnswerPlace inner{place.path + "." + key, key,
+                            place.is_estimate || before.contains(">estimate"), error};
+    std::string changed = after.contains(key) ? ChangedValue(value, after[key], inner)
+                                              : inner.path + " is missing now";
     if (!changed.empty()) return changed;
   }
   return "";
 }
 
+std::string ChangedValue(const json& before, const json& after, const AnswerPlace& place) {
+  if (before.is_object() && after.is_object()) return ChangedObject(before, after, place);
+  if (before.is_array() && after.is_array()) {
+    if (before.size() != after.size()) {
+      return place.path + " had " + std::to_string(before.size()) + " entries, and has " +
+             std::to_string(after.size()) + " now";
+    }
+    for (size_t i = 0; i < before.size(); ++i) {
+      std::string changed = ChangedValue(before[i], after[i],
+                                         {place.path + "[" + std::to_string(i) + "]",
+                                          place.key + "[]", place.is_estimate, place.count_error});
+      if (!changed.empty()) return changed;
+    }
+    return "";
+  }
+  if (before == after || IsWithinTolerance(before, after, place)) return "";
+  if (place.key.ends_with("doc_count") && before.is_number() && after.is_number())
+    return place.path + " was " + before.dump() + ", and is " + after.dump() + " now";
+  return place.path + (after.is_null() ? " is missing now" : " has changed");
+}
+
 }  // namespace
 
-std::string FailureOf(const WireAnswer& answer) {
-  if (answer.status < 300) return "";
-  return std::to_string(answer.status) + " " + CauseOf(At(ParseJson(answer.body), {"error"}));
+std::string FailureOf(long status, const json& answer) {
+  if (status < 300) return answer.is_object() ? "" : "an answer that is not JSON";
+  return std::to_string(status) + " " + CauseOf(At(answer, {"error"}));
 }
 
-std::string NewFailure(const WireAnswer& before, const WireAnswer& after) {
-  if (const std::string failure = FailureOf(after); !failure.empty())
-    return "fails with " + failure;
-  const json shards = At(ParseJson(after.body), {"_shards"});
-  const int64_t failed = Integer(At(shards, {"failed"}));
-  if (failed <= Integer(At(ParseJson(before.body), {"_shards", "failed"}))) return "";
+std::string FailedShards(const json& answer) {
+  const json& shards = At(answer, {"_shards"});
+  if (Integer(At(shards, {"failed"})) == 0) return "";
   const json& failures = At(shards, {"failures"});
-  return "fails on " + std::to_string(failed) + " of " + Text(At(shards, {"total"})) + " shards" +
-         (failures.is_array() && !failures.empty() ? ": " + CauseOf(At(failures[0], {"reason"}))
-                                                   : "");
+  return Text(At(shards, {"failed"})) + " of " + Text(At(shards, {"total"})) + " shards" +
+         (failures.empty() ? "" : ": " + CauseOf(At(failures.front(), {"reason"})));
 }
 
-std::string ChangedResults(const WireAnswer& before, const WireAnswer& after) {
-  const json was = ParseJson(before.body);
-  const json is = ParseJson(after.body);
-  std::string changed = ChangedTotal(was, is);
-  if (changed.empty()) changed = ChangedHits(At(was, {"hits", "hits"}), At(is, {"hits", "hits"}));
-  for (const char* part : {"aggregations", "suggest"}) {
-    if (changed.empty())
-      changed = ChangedPart(At(was, {part}), At(is, {part}), part, kRoundingTolerance);
+bool IsLackOfMemory(const std::string& error) {
+  static const RE2 words("(?i)circuit.?break|out.?of.?memory.?error");
+  return RE2::PartialMatch(error, words);
+}
+
+std::vector<Difference> Differences(const json& before, const json& after) {
+  std::vector<Difference> all;
+  const auto add = [&all](const std::string& part, const std::string& text) {
+    if (!text.empty() && std::ranges::count(all, part, &Difference::part) == 0)
+      all.push_back({part, text});
+  };
+  const auto total = [](const json& answer) {
+    return TotalInWords(answer.contains("count") ? answer["count"] : At(answer, {"hits", "total"}));
+  };
+  if (total(before) != total(after)) {
+    add(kTotalPart, total(before) + " before, " + total(after) + " now");
+  } else {
+    add("hits", ChangedOrder(At(before, {"hits", "hits"}), At(after, {"hits", "hits"})));
   }
-  return changed;
+  for (const auto& [key, value] : At(before, {"aggregations"}).items()) {
+    const std::string path = "aggregations." + key;
+    add(path,
+        ChangedValue(
+            value, At(after, {"aggregations"}).contains(key) ? after["aggregations"][key] : json(),
+            {path}));
+  }
+  for (const auto& [key, value] : before.items()) {
+    if (key != "aggregations" || value.is_null())
+      add(key, ChangedValue(value, after.contains(key) ? after[key] : json(), {key}));
+  }
+  return all;
 }
 
-double ScoreFactor(const WireAnswer& before, const WireAnswer& after) {
-  const json was = At(ParseJson(before.body), {"hits", "hits"});
-  const json is = At(ParseJson(after.body), {"hits", "hits"});
-  if (was.empty() || is.empty() || At(was[0], {"_id"}) != At(is[0], {"_id"})) return 0;
-  const double old_score = opensearch::Number(At(was[0], {"_score"}));
-  const double factor = old_score > 0 ? opensearch::Number(At(is[0], {"_score"})) / old_score : 1;
+double ScoreFactor(const json& before, const json& after) {
+  const json& was = At(before, {"hits", "hits"});
+  const json& is = At(after, {"hits", "hits"});
+  if (was.empty() || is.empty() || !IsSameDocument(was.front(), is.front())) return 0;
+  const double old_score = opensearch::Number(At(was.front(), {">score"}));
+  const double factor =
+      old_score > 0 ? opensearch::Number(At(is.front(), {">score"})) / old_score : 1;
   return std::abs(factor - 1) > 0.01 ? factor : 0;
 }
 

@@ -2,6 +2,7 @@
 
 #include <re2/re2.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <sstream>
 #include <string_view>
@@ -9,6 +10,7 @@
 #include "common/base/words.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/parse/json_access.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::jobs {
 namespace {
@@ -32,11 +34,12 @@ bool IsDateMath(const OrderedJson& value) {
   return value.is_string() && RE2::FullMatch(value.get<std::string>(), date_math);
 }
 
-// Returns whether it has changed `bounds`.
-bool FixBounds(const std::string& now, OrderedJson& bounds) {
+// Returns whether it has changed `bounds`. Unlike a number, `now` has one meaning in every format
+// and time zone.
+bool FixBounds(const std::string& now, bool takes_format, OrderedJson& bounds) {
   bool has_changed = false;
   bool has_date = false;
-  for (const char* key : {"gte", "gt", "lte", "lt", "from", "to"}) {
+  for (const char* key : {"gte", "gt", "lte", "lt", "from", "to", "min", "max", "origin"}) {
     if (!bounds.contains(key) || bounds[key].is_null()) continue;
     if (IsDateMath(bounds[key])) {
       bounds[key] = now + "||" + bounds[key].get<std::string>().substr(3);
@@ -45,12 +48,42 @@ bool FixBounds(const std::string& now, OrderedJson& bounds) {
       has_date = true;
     }
   }
-  if (!has_changed) return false;
-  // A field with a format of its own accepts nothing else.
-  const OrderedJson format = bounds.value("format", OrderedJson("strict_date_optional_time"));
-  bounds["format"] = has_date && format.is_string() ? format.get<std::string>() + "||epoch_millis"
-                                                    : "epoch_millis";
+  if (!has_changed || !takes_format) return has_changed;
+  // Without a format, another date needs that of its field.
+  if (!has_date) {
+    bounds["format"] = "strict_date_time";
+  } else if (const OrderedJson format = bounds.value("format", OrderedJson()); format.is_string()) {
+    bounds["format"] = format.get<std::string>() + "||strict_date_time";
+  }
   return true;
+}
+
+bool FixAllBounds(const std::string& now, OrderedJson& value) {
+  static const RE2 bounds("extended_bounds|hard_bounds|distance_feature");
+  static const RE2 holders("ranges?|gauss|exp|linear");
+  static const RE2 data("params|meta|documents?|doc");
+  bool has_changed = false;
+  for (const auto& [key, part] : value.items()) {
+    if (!part.is_structured() || RE2::FullMatch(key, data)) continue;
+    if (RE2::FullMatch(key, bounds)) has_changed |= FixBounds(now, false, part);
+    if (RE2::FullMatch(key, holders)) {
+      for (OrderedJson& one : part) has_changed |= FixBounds(now, key == "range", one);
+    }
+    has_changed |= FixAllBounds(now, part);
+  }
+  return has_changed;
+}
+
+// The comparison walks a body recursively.
+bool IsTooDeep(const std::string& body) {
+  constexpr int kDeepest = 200;
+  bool is_too_deep = false;
+  const auto measure = [&is_too_deep](int depth, OrderedJson::parse_event_t event, OrderedJson&) {
+    is_too_deep = is_too_deep || depth > kDeepest;
+    return event != OrderedJson::parse_event_t::object_end;
+  };
+  std::ignore = OrderedJson::parse(body, measure, false);
+  return is_too_deep;
 }
 
 }  // namespace
@@ -58,49 +91,49 @@ bool FixBounds(const std::string& now, OrderedJson& bounds) {
 StatusOr<Search> SearchAt(const std::string& name, const std::string& path,
                           const std::string& body) {
   static const RE2 form(R"(/(?:([^?]+)/)?(_search|_count|_search/template)/?(?:\?(.*))?)");
-  // These change only the form of the answer.
-  static const RE2 dropped(
-      "(scroll|filter_path|typed_keys|request_cache|rest_total_hits_as_int|format|pretty)(=.*)?|");
   Search search{.name = name, .target = "", .body = body};
-  std::string parameters;
-  if (!RE2::FullMatch(EncodedUrl(path), form, &search.target, &search.endpoint, &parameters))
+  if (!RE2::FullMatch(EncodedUrl(path), form, &search.target, &search.endpoint, &search.parameters))
     return InvalidArgument(name + " is not a request to _search, _count or _search/template");
-  std::vector<std::string> kept;
-  std::istringstream all(parameters);
-  for (std::string one; std::getline(all, one, '&');) {
-    if (!RE2::FullMatch(one, dropped)) kept.push_back(one);
-  }
-  search.parameters = Joined(kept, "&");
+  if (IsTooDeep(body)) return InvalidArgument(name + " is nested too deeply");
+  // These cannot change the content of the answer.
+  search.parameters = ParametersOf(search, "request_cache|format|pretty|", false);
   return search;
 }
 
-std::string RequestPath(const Search& search) {
-  std::string path = (search.target.empty() ? "/" : "/" + search.target + "/") + search.endpoint +
-                     "?filter_path=timed_out,_shards,count,hits.total,hits.hits._index,"
-                     "hits.hits._id,hits.hits._score,aggregations,suggest";
-  if (search.endpoint != "_count") path += "&typed_keys=true";
-  if (search.endpoint == "_search") path += "&request_cache=false";
-  return search.parameters.empty() ? path : path + "&" + search.parameters;
+std::string ParametersOf(const Search& search, const char* names, bool matching) {
+  std::vector<std::string> kept;
+  std::istringstream all(search.parameters);
+  for (std::string one; std::getline(all, one, '&');) {
+    if (RE2::FullMatch(one.substr(0, one.find('=')), names) == matching) kept.push_back(one);
+  }
+  return Joined(kept, "&");
 }
 
-void FixTime(int64_t epoch_millis, Search* search) {
-  // As in a query string, the bounds of a histogram, or a date in an index name.
-  static const RE2 remaining(
-      R"re("(from|to|min|max|origin)"\s*:\s*"now\b|(\[|\{|>|<|=|TO )now\b|%(5B|7B|3E|3C|3D|20)now\b)re");
-  constexpr int kDeepest = 200;
-  bool has_changed = false;
-  bool is_too_deep = false;
-  const auto fix = [&](int depth, OrderedJson::parse_event_t event, OrderedJson& value) {
-    is_too_deep = is_too_deep || depth > kDeepest;
-    if (event != OrderedJson::parse_event_t::object_end || !value.contains("range")) return true;
-    for (OrderedJson& bounds : value["range"])
-      has_changed = FixBounds(std::to_string(epoch_millis), bounds) || has_changed;
-    return true;
-  };
-  const OrderedJson body = OrderedJson::parse(search->body, fix, false);
-  if (has_changed && !is_too_deep && !body.is_discarded()) search->body = body.dump();
-  search->depends_on_time =
-      RE2::PartialMatch(search->body + " " + search->target + " " + search->parameters, remaining);
+std::string RequestPath(const Search& search) {
+  // A cached answer would hide that the results vary.
+  return (search.target.empty() ? "/" : "/" + search.target + "/") + search.endpoint + "?" +
+         (search.endpoint == "_search" ? "request_cache=false&" : "") + search.parameters;
+}
+
+nlohmann::json DefinitionOf(const Search& search, nlohmann::json body) {
+  std::string sorts = ParametersOf(search, "sort");
+  if (sorts.empty() || !(body.is_object() || body.is_null())) return body;
+  RE2::GlobalReplace(&sorts, "%2[Cc]", ",");
+  nlohmann::json& all = body["sort"];
+  if (!all.is_null() && !all.is_array()) all = nlohmann::json::array({all});
+  for (const std::string& one : opensearch::Texts(sorts)) all.push_back(one);
+  return body;
+}
+
+std::string WithFixedTime(const std::string& body, Time now) {
+  OrderedJson fixed = OrderedJson::parse(body, nullptr, false);
+  return fixed.is_object() && FixAllBounds(FormatTime(now), fixed) ? fixed.dump() : body;
+}
+
+bool DependsOnTime(const std::string& text) {
+  // As in a query string, the parameters of a template, or the name of an index.
+  static const RE2 now(R"re("now\\?["/+-]|([\[{<>=:+] ?|TO |%[[:xdigit:]]{2})now\b)re");
+  return RE2::PartialMatch(text, now);
 }
 
 std::vector<Search> RecordedSearches(const nlohmann::json& hits) {
@@ -109,13 +142,14 @@ std::vector<Search> RecordedSearches(const nlohmann::json& hits) {
   std::vector<Search> searches;
   for (const nlohmann::json& hit : hits) {
     std::vector<std::string> indexes = opensearch::Texts(At(hit, {"_source", "indices"}));
+    if (!std::ranges::all_of(indexes, rollout::IsUserIndex)) continue;
     for (std::string& index : indexes) index = EncodedUrl(index);
     // From 3.5 it is a string.
     const nlohmann::json& stored = At(hit, {"_source", "source"});
     const nlohmann::json source =
         stored.is_string() ? opensearch::ParseJson(stored.get<std::string>()) : stored;
     std::string body = source.is_object() ? opensearch::Dump(source) : "";
-    if (body.size() > kLongestBody) body.clear();
+    if (body.size() > kLongestBody || IsTooDeep(body)) body.clear();
     searches.push_back({.name = "Query Insights " + opensearch::Text(At(hit, {"_id"})),
                         .target = Joined(indexes, ","),
                         .body = body});

@@ -2,12 +2,12 @@
 #ifndef DROVER_CONTROLLER_JOBS_REHEARSAL_SEARCHES_H_
 #define DROVER_CONTROLLER_JOBS_REHEARSAL_SEARCHES_H_
 
-#include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/base/time.h"
 
 namespace drover::jobs {
 
@@ -17,26 +17,27 @@ struct Search {
   std::string endpoint = "_search";
   std::string parameters = {};  // "a=b&c=d"
   std::string body = {};
-  bool depends_on_time = false;  // in a way that FixTime could not remove
 };
 
 // INVALID_ARGUMENT unless `path` is that of a search.
 StatusOr<Search> SearchAt(const std::string& name, const std::string& path,
                           const std::string& body);
 
-// Asks only for what is compared.
 std::string RequestPath(const Search& search);
+// Those of its parameters whose names match the regular expression, or else the others.
+std::string ParametersOf(const Search& search, const char* names, bool matching = true);
 
-// Replaces `now` in ranges by `epoch_millis`, so that both versions search the same period.
-void FixTime(int64_t epoch_millis, Search* search);
+// `body` with the sorts that the URL adds.
+nlohmann::json DefinitionOf(const Search& search, nlohmann::json body);
 
-// What applications send to the kinds of fields in `mappings`, with values from the `hits` of a
-// search. They have no target yet.
-std::vector<Search> SearchesFromMappings(const nlohmann::json& mappings,
-                                         const nlohmann::json& hits);
+// Replaces `now` in the bounds of queries and aggregations, so that both versions search the same
+// period. The result has the same meaning, or else OpenSearch rejects it.
+std::string WithFixedTime(const std::string& body, Time now);
+// Of a body or a path.
+bool DependsOnTime(const std::string& text);
 
 // From the hits of a search in the indexes of Query Insights. A record that was cut off has no
-// body.
+// body. The searches of plugins are left out.
 std::vector<Search> RecordedSearches(const nlohmann::json& hits);
 
 }  // namespace drover::jobs

@@ -122,6 +122,11 @@ class FakeRehearsalNode final : public opensearch::RehearsalNode {
   StatusOr<opensearch::ServedIndex> LookAtIndex(const std::string& index) override {
     return served[index];
   }
+  Status AddAlias(const std::string&, const std::string&) override { return OkStatus(); }
+  Status StopJobs() override {
+    was_written_to = true;
+    return OkStatus();
+  }
   StatusOr<bool> HasRecovered() override { return true; }
   StatusOr<bool> Settle() override { return true; }
 

@@ -245,6 +245,9 @@ class FakeClusterApi final : public opensearch::ClusterApi {
   StatusOr<std::vector<std::string>> ClearArchivedSettings() override {
     return Unimplemented("fake");
   }
+  StatusOr<opensearch::WireAnswer> Read(const opensearch::WireRequest& request) override {
+    return read ? read(request) : Unimplemented("fake");
+  }
   Status Flush() override { return Unimplemented("fake"); }
   Status AddVotingExclusions(const std::vector<std::string>&) override {
     return Unimplemented("fake");
@@ -291,6 +294,7 @@ class FakeClusterApi final : public opensearch::ClusterApi {
   Status StartSnapshotPolicy(const std::string&) override { return OkStatus(); }
 
   Status error;  // of every look, where not OK
+  std::function<StatusOr<opensearch::WireAnswer>(const opensearch::WireRequest&)> read;
   rollout::ClusterObservation observation;
   rollout::RepositoryView repository;
   std::vector<rollout::SnapshotView> snapshots;  // of every repository but these

@@ -254,7 +254,6 @@ class ComparingRehearsalTest : public RehearsalTest {
     StatusOr<fleet::NodeAnswer> search =
         fleet::NodeAnswer{200, R"({"hits":{"total":{"value":2}}})"};
     fleet::NodeAnswer write{201, "{}"};
-    std::string segments = "1";
   };
 
   ComparingRehearsalTest() {
@@ -274,9 +273,12 @@ class ComparingRehearsalTest : public RehearsalTest {
       };
       if (has("q=secret")) return running_->search;
       if (has("/_doc")) return running_->write;
-      if (has("/_stats")) return fleet::NodeAnswer{200, running_->segments};
+      if (has("/_settings")) return fleet::NodeAnswer{200, R"({"logs":{}})"};
       return fleet::NodeAnswer{
-          200, has("/logs/_search?size=3") ? R"({"hits":{"hits":[{"_source":{}}]}})" : "{}"};
+          200, has("/logs/_search?size=1") ? R"({"hits":{"hits":[{"_source":{}}]}})" : "{}"};
+    };
+    served_.cluster_api->read = [](const auto&) {
+      return opensearch::WireAnswer{200, R"({"logs":{}})"};
     };
   }
 
@@ -317,10 +319,6 @@ TEST_F(ComparingRehearsalTest, ADifferenceFailsAndReachesNoEvent) {
   EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_FAILED), "DIFFERENT 2 hits before, no hits now;SAME ;");
   for (const auto& event : served_.coordinator.appended)
     EXPECT_THAT(event.text, ::testing::Not(HasSubstr("secret")));
-  new_.segments = "2";
-  EXPECT_THAT(Results(pb::REHEARSAL_VERDICT_FAILED),
-              HasSubstr("NOT_COMPARED its indexes were merged"))
-      << "no search of the file was compared";
   new_.search = DeadlineExceeded("hangs");
   EXPECT_THAT(Results(pb::REHEARSAL_VERDICT_FAILED), HasSubstr("DIFFERENT gives no answer"));
 }
@@ -337,8 +335,9 @@ TEST_F(ComparingRehearsalTest, ARejectedWriteIsTriedOnTheCurrentVersion) {
 TEST_F(ComparingRehearsalTest, TooLittleMemoryOrABrokenCopyIsNoPass) {
   Node().served["old"].health = "red";
   Results(pb::REHEARSAL_VERDICT_FAILED);
-  EXPECT_THAT(all_.findings(0).text(),
-              HasSubstr("with the current version, its copy does not open"));
+  EXPECT_TRUE(all_.findings(0).incomplete());
+  EXPECT_EQ(all_.not_compared(0).reason(), "not opened by the current version: its health is red");
+  EXPECT_EQ(all_.indexes_size(), 1) << "the new version is not blamed";
   served_.rehearsal_hosts.view.state = fleet::RehearsalView::State::kEnded;
   served_.rehearsal_hosts.view.error =
       MakeStatus(StatusCode::kResourceExhausted, "too little memory");
@@ -370,6 +369,36 @@ TEST_F(RehearsalTest, NotBesideARollout) {
   rollout.plan = plan;
   served_.coordinator.Commit(rollout, {});
   ExpectRefused(pb::ERROR_REASON_CLUSTER_BUSY, "has not finished");
+}
+
+TEST_F(ComparingRehearsalTest, AnIndexThatNeitherVersionSearchesIsOnlyListed) {
+  Node().served["old"].search_failure = "blocked";
+  Results(pb::REHEARSAL_VERDICT_PASSED);
+  ASSERT_EQ(all_.not_compared_size(), 1);
+  Node().served["logs"].search_failure = "blocked";
+  Results(pb::REHEARSAL_VERDICT_FAILED);
+  EXPECT_EQ(all_.findings(0).text(), "no index was opened on both versions");
+}
+
+TEST_F(ComparingRehearsalTest, ASnapshotFromBeforeTheFirstDocumentShowsTooLittle) {
+  request_.set_snapshot("nightly");
+  Node().served["logs"].documents = 0;
+  EXPECT_THAT(Results(pb::REHEARSAL_VERDICT_FAILED), HasSubstr("its index logs is outdated"));
+}
+
+TEST_F(RehearsalTest, ASnapshotOfOneIndexIsUsedOnlyIfItIsNamed) {
+  auto& snapshots = served_.cluster_api->snapshots;
+  snapshots.push_back(snapshots[0]);
+  snapshots[0].name = "single";
+  snapshots[0].indices = {"logs"};
+  snapshots[0].ended_at += Millis(1);
+  pb::RehearseResponse all;
+  EXPECT_TRUE(Rehearse(&all).ok());
+  EXPECT_EQ(all.place().snapshot(), "nightly");
+  request_.set_snapshot("single");
+  EXPECT_TRUE(Rehearse(&all).ok());
+  ASSERT_EQ(all.not_compared_size(), 1);
+  EXPECT_EQ(all.not_compared(0).reason(), "not in snapshot single");
 }
 
 }  // namespace

@@ -179,5 +179,32 @@ TEST_F(RehearsedUpgradeTest, ARangeWithoutANewerReleaseIsNoPass) {
   EXPECT_THAT(result.err, HasSubstr("no release newer than 2.17.1"));
 }
 
+TEST_F(RehearseTest, TooLittleAndANewSnapshotAreSaid) {
+  v1::RehearseResponse& end = rehearsals_.steps.back();
+  end.set_verdict(v1::REHEARSAL_VERDICT_FAILED);
+  end.set_taken_snapshot("drover-1");
+  v1::RehearsalFinding& finding = *end.add_findings();
+  finding.set_fails(true);
+  finding.set_incomplete(true);
+  const Result result = Run({"rehearse", "search", "--to", "3.8.0"});
+  EXPECT_EQ(result.exit, Exit::kRefused);
+  EXPECT_THAT(result.err, AllOf(HasSubstr("not enough was compared"),
+                                HasSubstr("drover snapshot delete search drover-1"),
+                                ::testing::Not(HasSubstr("nothing in the cluster"))));
+}
+
+TEST_F(RehearsedUpgradeTest, TakesTheOptionsOfARehearsalAndSaysWhatItLeftOut) {
+  v1::RehearseResponse& end = rehearsals_.steps.emplace_back();
+  end.set_verdict(v1::REHEARSAL_VERDICT_PASSED);
+  end.mutable_place()->set_current_version("2.17.1");
+  end.add_not_compared()->set_name("logs");
+  std::vector<std::string> command = {"upgrade", "search-prod", "--to",         "2.19.1",
+                                      "--yes",   "--detach",    "--all-indices"};
+  EXPECT_EQ(Run(command).exit, Exit::kError);
+  command.emplace_back("--rehearse");
+  EXPECT_THAT(Run(command).err, AllOf(HasSubstr("passed: "), HasSubstr("not compared: 1 index")));
+  EXPECT_TRUE(rehearsals_.asked.all_indices());
+}
+
 }  // namespace
 }  // namespace drover::cli

@@ -65,12 +65,12 @@ TEST_F(RehearsalNodeTest, SeesTheSnapshotOrNone) {
 TEST_F(RehearsalNodeTest, TakesSettingsAwayAgain) {
   wire_->answers["GET /_cluster/settings"] = {
       200,
-      R"({"persistent":{"archived.old.setting":"1","cluster.routing.allocation.enable":"x"}})"};
+      R"({"persistent":{"archived.old.setting":"1","cluster.routing.allocation.enable":"x",
+          "search.max_buckets":"9"}})"};
   const auto archived = node_->RestoreGlobalState("backups", "nightly");
   ASSERT_TRUE(archived.ok()) << archived.status();
   EXPECT_THAT(*archived, ElementsAre("old.setting"));
-  EXPECT_TRUE(wire_->LastBody()["persistent"]["*"].is_null());
-  EXPECT_TRUE(wire_->LastBody()["persistent"].contains("*"));
+  EXPECT_EQ(wire_->LastBody()["persistent"].dump(), R"({"*":null,"search.max_buckets":"9"})");
 }
 
 TEST_F(RehearsalNodeTest, RestoresWithoutReplicasAndFilters) {
@@ -101,7 +101,7 @@ TEST_F(RehearsalNodeTest, ARefusalHasTheNodesOwnWords) {
 TEST_F(RehearsalNodeTest, CountsSearchesAndReadsArchivedSettings) {
   wire_->answers["GET /logs/_stats/docs"] = {200, R"({"_all":{"primaries":{"docs":{"count":7}}}})"};
   wire_->answers["GET /_cluster/health/logs"] = {200, R"({"status":"green"})"};
-  wire_->answers["GET /logs/_settings"] = {
+  wire_->answers["GET /logs"] = {
       200, R"({"logs":{"settings":{"archived.index.odd":"1","index.codec":"default"}}})"};
   auto served = node_->LookAtIndex("logs");
   ASSERT_TRUE(served.ok()) << served.status();
@@ -110,8 +110,17 @@ TEST_F(RehearsalNodeTest, CountsSearchesAndReadsArchivedSettings) {
   EXPECT_EQ(served->search_failure, "");
   EXPECT_THAT(served->archived, ElementsAre("index.odd"));
   wire_->answers["POST /logs/_search"] = {
-      200, R"({"_shards":{"failed":1,"failures":[{"reason":{"type":"corrupt","reason":"bad"}}]}})"};
-  EXPECT_EQ(node_->LookAtIndex("logs")->search_failure, "corrupt: bad");
+      200,
+      R"({"_shards":{"total":2,"failed":1,"failures":[{"reason":{"type":"corrupt","reason":"bad"}}]}})"};
+  EXPECT_EQ(node_->LookAtIndex("logs")->search_failure,
+            "a search fails on 1 of 2 shards: corrupt: bad");
+}
+
+TEST_F(RehearsalNodeTest, AsksARollupForNoDocumentsAndBypassesASearchPipeline) {
+  wire_->answers["GET /logs"] = {200, R"({"logs":{"settings":{"index.plugins.rollup_index":"true",
+      "index.search.default_pipeline":"rerank"}}})"};
+  ASSERT_TRUE(node_->LookAtIndex("logs").ok());
+  EXPECT_THAT(wire_->sent.back().path, ::testing::EndsWith("size=0&search_pipeline=_none"));
 }
 
 }  // namespace

@@ -103,7 +103,7 @@ TEST_F(RehearsalTest, AnAgentThatCannotIsolateTheNodeIsNotUsed) {
   ExpectRefused(StatusCode::kFailedPrecondition, "upgrade drover-agent");
 }
 
-TEST_F(RehearsalTest, TheSampleHasTheSmallestOfEachKind) {
+TEST_F(RehearsalTest, TheSampleHasTheSmallestOfEachVersionAndPlugin) {
   EXPECT_THAT(Names(), ElementsAre("middle", "old", "small"));
   request_.sample = 1;
   AddIndex(".ism-history-2024.01.01-1", testing::kOld, 20);
@@ -199,18 +199,41 @@ TEST_F(RehearsalTest, TheRemedyOfAnOldIndexIsAReindex) {
 
 TEST(RehearsedName, WhatPluginsOwnGetsAnother) {
   EXPECT_EQ(RehearsedName("logs"), "logs");
+  EXPECT_EQ(RehearsedName("top_queries-1"), "drover-rehearsal.top_queries-1");
   EXPECT_EQ(RehearsedName(".alerts"), "drover-rehearsal.alerts");
 }
 
-TEST_F(RehearsalTest, AComparisonAlsoGetsTheNamedIndexesAndOneOfEachSmallFamily) {
+TEST_F(RehearsalTest, TheSampleHasEachKindAndWhatIsSearchedBelowTheWatermark) {
+  for (HostView& host : world_.hosts) host.disks[0] = {"/", 1000ULL << 30, 110ULL << 30};
   AddIndex("logs-1", testing::kOld, 400);
   AddIndex("logs-2", testing::kOld, 500);
-  AddIndex("huge", testing::kOld, 3ULL << 30);
+  AddIndex("huge", testing::kOld, 20ULL << 30);
+  request_.kinds = {{"logs-1", {"logs"}}, {"logs-2", {"logs"}}, {"huge", {"huge"}}};
+  EXPECT_THAT(Names(), ElementsAre("logs-1", "middle", "old", "small"));
+  EXPECT_EQ(Good().omitted.size(), 3U);
+  request_.searched = {"logs-2", "huge"};
+  EXPECT_THAT(Names(), AllOf(Contains("logs-2"), Not(Contains("huge"))));
+  request_.all_indices = true;
+  ExpectRefused(StatusCode::kFailedPrecondition, "high disk watermark");
+}
+
+TEST_F(RehearsalTest, ASnapshotNeedsEveryKindAndEverySearchedIndex) {
+  const auto suffices = [this] { return HasWhatIsNeeded(snapshot_, request_, world_.cluster); };
+  request_.kinds = {{"big", {"a"}}, {"middle", {"a"}}};
+  std::erase(snapshot_.indices, "middle");
+  EXPECT_TRUE(suffices());
+  request_.searched = {"middle"};
+  EXPECT_FALSE(suffices());
+  request_.searched.clear();
+  world_.cluster.indices[1].created_at = snapshot_.ended_at + Millis(1);
+  EXPECT_FALSE(suffices()) << "the snapshot has an earlier index named big";
+}
+
+TEST_F(RehearsalTest, TheRunningVersionMustRestoreTheSnapshotToo) {
   request_.compare = true;
-  EXPECT_THAT(Names(), ElementsAre("big", "logs-1", "middle", "old", "small"));
-  EXPECT_THAT(Good().left_out, Contains(HasSubstr("leaves out 2")));
-  request_.targets = {"logs-*"};
-  EXPECT_THAT(Names(), Contains("logs-2"));
+  snapshot_.version = testing::kNew;
+  EXPECT_FALSE(HasWhatIsNeeded(snapshot_, request_, world_.cluster));
+  ExpectRefused(StatusCode::kFailedPrecondition, "cannot restore snapshots from a newer version");
 }
 
 }  // namespace
