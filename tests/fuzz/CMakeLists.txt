@@ -18,6 +18,8 @@ function(drover_fuzz_target name library)
   target_link_libraries(${name}_fuzz PRIVATE drover_options drover_shared_runtime)
 endfunction()
 
+drover_fuzz_target(answers drover_index_calls
+  controller/jobs/rehearsal/answer_summary.cc controller/jobs/rehearsal/search_results.cc controller/opensearch/parse/json_access.cc)
 drover_fuzz_target(engine_guard drover_docker agent/docker/engine_guard.cc)
 drover_fuzz_target(image_editor drover_compose
   agent/compose/project/accounts.cc agent/compose/editing/image_editor.cc agent/compose/project/operator_environment.cc
