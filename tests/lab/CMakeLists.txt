@@ -56,7 +56,9 @@ drover_lab_script(lab_rehearsal lab rehearsal_test.py ${PROJECT_BINARY_DIR}/bin 
 foreach(name OneNode Published)
   drover_lab_script(lab_rehearsal_${name} lab-all rehearsal_test.py ${PROJECT_BINARY_DIR}/bin Long${name}Test)
 endforeach()
-drover_lab_script(lab_rehearsal_isolation lab-all rehearsal_isolation_test.py ${PROJECT_BINARY_DIR}/bin)
+foreach(name isolation oracle coverage)
+  drover_lab_script(lab_rehearsal_${name} lab-all rehearsal_${name}_test.py ${PROJECT_BINARY_DIR}/bin)
+endforeach()
 # More than thirty rehearsals, each with two boots.
 set_tests_properties(lab_rehearsal_OneNode PROPERTIES TIMEOUT 3600)
 foreach(name Access Files)
