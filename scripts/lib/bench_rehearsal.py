@@ -79,6 +79,23 @@ def measure(gigabytes: float, log: TextIO) -> tuple[list[Row], float]:
             Amount(f"{label}: peak memory of Drover's programs, MB", f"{memory:.0f}")], memory
 
 
+def memory_with_large_answers(counts: tuple[int, int], log: TextIO) -> list[Row]:
+    """On the cluster that `measure` has left. Each search returns 10,000 hits, in 3 MB."""
+    spec = specs.load(NAME)
+    documents = "".join('{"index":{}}\n' + json.dumps({"n": n, "text": f"word{n} " * 25}) + "\n" for n in range(10_000))
+    spec.client.call("POST", "/hits/_bulk?refresh", documents.encode())
+    file = hosts.folder(HOST) / "searches.txt"
+    peaks = []
+    for count in counts:
+        file.write_text("GET /hits/_search?size=10000\n" * count, encoding="utf-8")
+        command = entered(network.namespace_path(HOST), [BIN / "drover", "rehearse", spec.folder(HOST), "--to", TO, "--searches", file])
+        subprocess.run(command, env=hosts.environment(HOST) | local.variables(HOST), stdout=log, stderr=log, check=True)
+        peaks.append(peak_megabytes())
+        local.remove(HOST)
+    return [Amount(f"{counts[1]} answers of 10,000 hits: peak memory, MB", f"{peaks[1]:.0f}"),
+            Amount(f"peak memory, {counts[1]} / {counts[0]} such answers", f"{peaks[1] / peaks[0]:.2f}", MEMORY_LIMIT)]
+
+
 def main() -> int:
     """Prints the table; returns 1 if a limit was exceeded."""
     parser = option_parser("rehearsal")
@@ -86,10 +103,11 @@ def main() -> int:
     arguments = parser.parse_args()
     with open(arguments.log, "a", encoding="utf-8") as log:
         measured = [measure(size, log) for size in sorted(arguments.gigabytes)]
+        large_answers = memory_with_large_answers((10, 100), log)
         lab("down", log=log)
     rows = [row for some, _ in measured for row in some]
     rows.append(Amount("peak memory, largest / smallest data", f"{measured[-1][1] / measured[0][1]:.2f}", MEMORY_LIMIT))
-    return report("rehearsal", "one run", rows, arguments.record)
+    return report("rehearsal", "one run", rows + large_answers, arguments.record)
 
 
 if __name__ == "__main__":
