@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "common/base/quoting.h"
-
 namespace drover::jobs {
 namespace {
 
@@ -75,12 +73,12 @@ Status IndexReindex::DoAfter(ReindexStep step, const rollout::ReindexView& view)
       return api_.ForgetRecord(index_);
     case ReindexStep::kRestoreBlock:
       return api_.RestoreBlock(index_, view.record->write_block);
-    case ReindexStep::kAttachPolicy:
+    case ReindexStep::kAttachPolicy: {
+      const Status attached = api_.AttachPolicy(index_, view.record->policy, view.record->state);
+      if (MayPass(attached)) return attached;
       memory_.policy_put = true;
-      return DoIfPossible(api_.AttachPolicy(index_, view.record->policy),
-                          "its policy " + view.record->policy +
-                              " is not attached; do that by hand (POST _plugins/_ism/add/" +
-                              UrlWord(index_) + ")");
+      return DoIfPossible(attached, "its policy " + view.record->policy + " is not attached");
+    }
     case ReindexStep::kClose:
       return api_.Close(index_);
     case ReindexStep::kDeleteTemporary:

@@ -48,8 +48,8 @@ ReindexDecision Begin(const ReindexView& view, const ReindexMemory& memory) {
   std::string text =
       "creating " + view.temporary_name + " with the settings and mappings of " + view.name;
   if (!view.policy.empty()) {
-    text += "; its ISM policy " + view.policy +
-            " will restart on the new index, so index ages count from now";
+    text += "; the new index gets the ISM policy " + view.policy +
+            " in its present state, repeats the actions of that state, and counts its age from now";
   }
   return {ReindexStep::kCreateTemporary, text};
 }
@@ -188,7 +188,8 @@ ReindexDecision Finish(const ReindexView& view, const ReindexMemory& memory) {
     return {ReindexStep::kRestoreBlock,
             "restoring the write block of " + name + " to its original value"};
   }
-  if (!record.policy.empty() && view.policy != record.policy && !memory.policy_put) {
+  // An interrupted attempt may have attached the policy without its state.
+  if (!record.policy.empty() && view.index.open && !memory.policy_put) {
     return {ReindexStep::kAttachPolicy, "attaching the policy " + record.policy + " to " + name};
   }
   if (view.index.open && view.index.copies < view.temporary.copies) {

@@ -24,6 +24,7 @@ struct ReindexRecord {
   std::optional<std::string> write_block;  // index.blocks.write
   IndexSettings settings;                  // those that the temporary index has otherwise
   std::string policy;                      // of index management; empty: none
+  std::string state = {};                  // of that policy; empty: its first
   bool operator==(const ReindexRecord&) const = default;
 };
 

@@ -29,6 +29,14 @@ json AliasAction(const char* action, const std::string& index, const std::string
   return {{action, {{"index", index}, {"alias", alias}}}};
 }
 
+// A clone is younger than every `ism_template`, so one that matches its name would take it.
+rollout::IndexSettings SettingsOfClone(const json& metadata, bool has_ism) {
+  rollout::IndexSettings settings = SettingsToPutBack(metadata);
+  if (!has_ism) return settings;
+  for (const char* name : kAutoManageSettings) settings[name] = "false";
+  return settings;
+}
+
 class RestReindexApi final : public ReindexApi {
  public:
   RestReindexApi(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels)
@@ -93,8 +101,10 @@ class RestReindexApi final : public ReindexApi {
     }
     const rollout::ReindexSide side = ReadSide(metadata, {});
     rollout::ReindexRecord record{index, side.uuid, !side.open, side.write_block, {}, ""};
-    record.settings = SettingsToPutBack(metadata);
-    DROVER_ASSIGN_OR_RETURN(record.policy, client_.Policy(index));
+    DROVER_ASSIGN_OR_RETURN(const std::optional<IsmAssignment> ism, client_.Policy(index));
+    record.settings = SettingsOfClone(metadata, ism.has_value());
+    record.policy = ism.value_or(IsmAssignment()).policy;
+    record.state = ism.value_or(IsmAssignment()).state;
     // The new index has no record of the rollover, and the restarted policy would fail to repeat
     // it.
     if (!record.policy.empty() && !At(metadata, {"rollover_info"}).empty()) {
@@ -148,8 +158,9 @@ class RestReindexApi final : public ReindexApi {
 
   Status KeepOld(const std::string& index) override {
     DROVER_ASSIGN_OR_RETURN(const json state, client_.State(index));
-    rollout::IndexSettings settings =
-        SettingsToPutBack(At(state, {"metadata", "indices", index.c_str()}));
+    DROVER_ASSIGN_OR_RETURN(const std::optional<IsmAssignment> ism, client_.Policy(index));
+    const rollout::IndexSettings settings =
+        SettingsOfClone(At(state, {"metadata", "indices", index.c_str()}), ism.has_value());
     return client_.Change("PUT", PathOf(index) + "/_clone/" + Escape(rollout::KeptIndex(index)),
                           CloneBody(settings));
   }
@@ -202,17 +213,9 @@ class RestReindexApi final : public ReindexApi {
                           {{"_meta", MetaWithoutRecord(mapping)}});
   }
 
-  Status AttachPolicy(const std::string& index, const std::string& policy) override {
-    // A template may have attached another policy to the new index.
-    DROVER_RETURN_IF_ERROR(
-        client_.Send("POST", "/_plugins/_ism/remove/" + Escape(index), "").status());
-    DROVER_ASSIGN_OR_RETURN(const json answer,
-                            client_.Send("POST", "/_plugins/_ism/add/" + Escape(index),
-                                         json({{"policy_id", policy}}).dump()));
-    for (const json& failed : At(answer, {"failed_indices"})) {
-      return FailedPrecondition(Text(At(failed, {"reason"})));
-    }
-    return OkStatus();
+  Status AttachPolicy(const std::string& index, const std::string& policy,
+                      const std::string& state) override {
+    return client_.AttachPolicy(index, {policy, state});
   }
 
   Status DeleteTemporary(const std::string& index) override {
@@ -252,8 +255,13 @@ class RestReindexApi final : public ReindexApi {
                             client_.Ask(PathOf(view->name) + "?expand_wildcards=all"));
     const char* name = view->name.c_str();
     view->obstacles = WhyNotCopied(view->name, At(indices, {name}), At(about, {name}));
-    DROVER_ASSIGN_OR_RETURN(view->policy, client_.Policy(view->name));
-    return OkStatus();
+    const StatusOr<std::optional<IsmAssignment>> ism = client_.Policy(view->name);
+    if (ism.status().code() == StatusCode::kFailedPrecondition) {
+      view->obstacles.push_back(Message(ism.status()));
+      return OkStatus();
+    }
+    if (ism.ok()) view->policy = ism->value_or(IsmAssignment()).policy;
+    return ism.status();
   }
 
   // The copy that runs, or the documents on both sides where none does.
@@ -294,9 +302,6 @@ class RestReindexApi final : public ReindexApi {
       return OkStatus();
     }
     view->differences = SettingsMissing(index, view->record->settings);
-    if (!view->record->policy.empty()) {
-      DROVER_ASSIGN_OR_RETURN(view->policy, client_.Policy(view->name));
-    }
     return OkStatus();
   }
 

@@ -56,7 +56,8 @@ class ReindexApi {
   virtual Status PutSettings(const std::string& index, const rollout::IndexSettings& settings) = 0;
   virtual Status MoveAliases(const std::string& index) = 0;
   virtual Status ForgetRecord(const std::string& index) = 0;
-  virtual Status AttachPolicy(const std::string& index, const std::string& policy) = 0;
+  virtual Status AttachPolicy(const std::string& index, const std::string& policy,
+                              const std::string& state) = 0;
   virtual Status DeleteTemporary(const std::string& index) = 0;
   // Others may make an index of the name again.
   virtual Status GiveName(const std::string& index) = 0;

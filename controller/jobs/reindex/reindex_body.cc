@@ -5,6 +5,7 @@
 #include "controller/jobs/reindex/reindex_fit.h"
 #include "controller/model/version_id.h"
 #include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/snapshots/ism.h"
 
 namespace drover::opensearch {
 namespace {
@@ -34,7 +35,8 @@ json ToJson(const rollout::ReindexRecord& record) {
           {"closed", record.closed},
           {"write_block", Nullable(record.write_block)},
           {"settings", SettingsJson(record.settings, true)},
-          {"policy", record.policy}};
+          {"policy", record.policy},
+          {"state", record.state}};
 }
 
 uint64_t DoneOf(const json& status) {
@@ -83,6 +85,9 @@ json TemporaryBody(const json& source, const rollout::ReindexRecord& record,
     if (!SettingStaysBehind(name, version)) settings[name] = value;
   }
   settings["index.hidden"] = "true";
+  for (const char* name : kAutoManageSettings) {
+    if (record.settings.contains(name)) settings[name] = "false";
+  }
   // Documents are copied as they are.
   settings["index.default_pipeline"] = settings["index.final_pipeline"] = "_none";
   json mappings = At(source, {"mappings"}).is_object() ? At(source, {"mappings"}) : json::object();
@@ -140,6 +145,7 @@ std::optional<rollout::ReindexRecord> ReadRecord(const json& mapping) {
   // As earlier versions of Drover kept it.
   if (stored.contains("hidden")) record.settings["index.hidden"] = TextIfThere(stored["hidden"]);
   record.policy = Text(At(stored, {"policy"}));
+  record.state = Text(At(stored, {"state"}));
   return record;
 }
 

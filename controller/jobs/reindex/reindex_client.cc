@@ -99,15 +99,6 @@ StatusOr<json> ReindexClient::Aliases(const std::string& index) {
   return aliases.is_object() ? aliases : json::object();
 }
 
-StatusOr<std::string> ReindexClient::Policy(const std::string& index) {
-  const RestRequest request{.path = "/_plugins/_ism/explain/" + Escape(index)};
-  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
-  // Without the plugin nothing serves the path: 400, 404 or 405.
-  if (answer.status >= 400 && answer.status < 500) return std::string();
-  DROVER_ASSIGN_OR_RETURN(const json explained, SuccessJson(request, answer));
-  return Text(At(explained, {index.c_str(), "index.plugins.index_state_management.policy_id"}));
-}
-
 StatusOr<bool> ReindexClient::PutBlock(const std::string& index, const std::string& kind) {
   DROVER_ASSIGN_OR_RETURN(const json answer,
                           Send("PUT", "/" + Escape(index) + "/_block/" + kind, ""));

@@ -9,6 +9,7 @@
 #include "controller/jobs/reindex/reindex.h"
 #include "controller/model/version.h"
 #include "controller/opensearch/http/rest_client.h"
+#include "controller/opensearch/snapshots/ism.h"
 
 namespace drover::opensearch {
 
@@ -36,8 +37,13 @@ class ReindexClient {
   // Flat; with the defaults beside them where `part` is "defaults".
   StatusOr<nlohmann::json> Settings(const std::string& index, const char* part = "settings");
   StatusOr<nlohmann::json> Aliases(const std::string& index);
-  // The policy of index management that manages the index; empty: none, or no such plugin.
-  StatusOr<std::string> Policy(const std::string& index);
+  // As in ism.h.
+  StatusOr<std::optional<IsmAssignment>> Policy(const std::string& index) {
+    return ReadIsmAssignment(client_, index);
+  }
+  Status AttachPolicy(const std::string& index, const IsmAssignment& assignment) {
+    return AttachIsmPolicy(client_, index, assignment);
+  }
 
   // Returns once no write is under way any more and none begins.
   Status BlockWrites(const std::string& index);

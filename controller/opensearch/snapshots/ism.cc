@@ -58,9 +58,11 @@ Status RestoreIsmCopy(RestClient& client, const rollout::SnapshotView& snapshot)
                             std::string(rollout::kIsmIndex));
 }
 
-// The documents of the copy, in the order of their last change. The index has one shard.
-StatusOr<std::vector<json>> ReadIsmDocuments(RestClient& client) {
+// In the order of their last change. The index has one shard.
+StatusOr<std::vector<json>> ReadIsmDocuments(RestClient& client, const std::string& index,
+                                             const json& selection) {
   json query = {
+      {"query", selection},
       {"size", kIsmPageSize},
       {"sort", json::array({"_seq_no"})},
       {"_source",
@@ -70,11 +72,11 @@ StatusOr<std::vector<json>> ReadIsmDocuments(RestClient& client) {
                     "managed_index_metadata.transition_to"})}};
   std::vector<json> documents;
   for (size_t page = 0; page < kMaxIsmPages; ++page) {
-    DROVER_ASSIGN_OR_RETURN(const json answer,
-                            AskJson(client, {.method = "POST",
-                                             .path = "/" + IsmCopyName() +
-                                                     "/_search?allow_partial_search_results=false",
-                                             .body = Dump(query)}));
+    DROVER_ASSIGN_OR_RETURN(
+        const json answer,
+        AskJson(client, {.method = "POST",
+                         .path = "/" + index + "/_search?allow_partial_search_results=false",
+                         .body = Dump(query)}));
     const json& hits = At(answer, {"hits", "hits"});
     if (!hits.is_array()) return FailedPrecondition("the search for ISM jobs returned no list");
     for (const json& hit : hits) documents.push_back(At(hit, {"_source"}));
@@ -84,13 +86,16 @@ StatusOr<std::vector<json>> ReadIsmDocuments(RestClient& client) {
   return FailedPrecondition(std::string(rollout::kIsmIndex) + " has too many documents");
 }
 
+std::string IsmStateOf(const json& metadata) {
+  const std::string next = Text(At(metadata, {"transition_to"}));
+  return next.empty() ? Text(At(metadata, {"state", "name"})) : next;
+}
+
 IsmAssignments ParseIsmDocuments(const std::vector<json>& documents) {
   std::map<std::string, std::string> states;  // by index UUID
   for (const json& document : documents) {
     const json& metadata = At(document, {"managed_index_metadata"});
-    const std::string next = Text(At(metadata, {"transition_to"}));
-    states[Text(At(metadata, {"index_uuid"}))] =
-        next.empty() ? Text(At(metadata, {"state", "name"})) : next;
+    states[Text(At(metadata, {"index_uuid"}))] = IsmStateOf(metadata);
   }
   IsmAssignments assignments;
   for (const json& document : documents) {
@@ -208,6 +213,42 @@ std::string DescribeUnmanaged(const std::string& reason) {
          R"(. To attach one: POST _plugins/_ism/add/INDEX {"policy_id": "POLICY"})";
 }
 
+StatusOr<std::optional<IsmAssignment>> ReadIsmAssignment(RestClient& client,
+                                                         const std::string& index) {
+  const RestRequest request{.path = "/_plugins/_ism/explain/" + Escape(index)};
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
+  // Without the plugin nothing serves the path: 400, 404 or 405.
+  if (answer.status >= 400 && answer.status < 500) return std::nullopt;
+  DROVER_ASSIGN_OR_RETURN(const json all, SuccessJson(request, answer));
+  const json& explained = At(all, {index.c_str()});
+  const std::string policy =
+      Text(At(explained, {"index.plugins.index_state_management.policy_id"}));
+  if (policy.empty()) return IsmAssignment();
+  // Only ISM's own index has a pending change, and the state of a completed policy. The Security
+  // plugin may hide it.
+  const std::string uuid = Text(At(explained, {"index_uuid"}));
+  const auto documents = ReadIsmDocuments(
+      client, rollout::kIsmIndex, {{"ids", {{"values", json::array({uuid, uuid + "#metadata"})}}}});
+  if (documents.status().code() == StatusCode::kUnavailable) return documents.status();
+  const IsmAssignments stored = ParseIsmDocuments(documents.value_or(std::vector<json>()));
+  if (stored.contains(index)) return stored.at(index);
+  if (const std::string state = IsmStateOf(explained);
+      !state.empty() || !Truth(At(explained, {"policy_completed"})))
+    return IsmAssignment{policy, state};
+  return FailedPrecondition(
+      "its ISM policy " + policy + " has completed, and Drover's user may not read its state in " +
+      rollout::kIsmIndex + ". To remove the policy: POST _plugins/_ism/remove/" + Escape(index));
+}
+
+Status AttachIsmPolicy(RestClient& client, const std::string& index,
+                       const IsmAssignment& assignment) {
+  const IsmBatch batch{assignment, {index}};
+  const Status status = AttachIsmBatch(client, batch);
+  return status.ok() || status.code() == StatusCode::kUnavailable
+             ? status
+             : FailedPrecondition(DescribeIsmRefusal(batch, status));
+}
+
 StatusOr<IsmAssignments> ReadIsmAssignments(RestClient& client,
                                             const rollout::SnapshotView& snapshot) {
   if (std::ranges::count(snapshot.indices, std::string(rollout::kIsmIndex)) == 0) {
@@ -216,7 +257,8 @@ StatusOr<IsmAssignments> ReadIsmAssignments(RestClient& client,
   DROVER_RETURN_IF_ERROR(DeleteIsmCopy(client));
   const Status restored = RestoreIsmCopy(client, snapshot);
   const StatusOr<std::vector<json>> documents =
-      restored.ok() ? ReadIsmDocuments(client) : StatusOr<std::vector<json>>(restored);
+      restored.ok() ? ReadIsmDocuments(client, IsmCopyName(), {{"match_all", json::object()}})
+                    : StatusOr<std::vector<json>>(restored);
   DROVER_RETURN_IF_ERROR(DeleteIsmCopy(client));
   if (!documents.ok()) return documents.status();
   return ParseIsmDocuments(*documents);

@@ -5,6 +5,8 @@
 #ifndef DROVER_CONTROLLER_OPENSEARCH_SNAPSHOTS_ISM_H_
 #define DROVER_CONTROLLER_OPENSEARCH_SNAPSHOTS_ISM_H_
 
+#include <array>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,21 @@ bool UsesIsm(const rollout::SnapshotView& snapshot, const rollout::ClusterObserv
 
 // The sentence for restored indexes whose policies are unknown.
 std::string DescribeUnmanaged(const std::string& reason);
+
+// The index settings that keep an `ism_template` from taking a new index. Most versions of ISM skip
+// an index only if both are false.
+inline constexpr std::array kAutoManageSettings = {
+    "index.plugins.index_state_management.auto_manage",
+    "index.opendistro.index_state_management.auto_manage"};
+
+// That of a live index; its policy is empty if it has none. No value: the cluster has no ISM.
+// FAILED_PRECONDITION if the state cannot be read.
+StatusOr<std::optional<IsmAssignment>> ReadIsmAssignment(RestClient& client,
+                                                         const std::string& index);
+// Replaces the policy of an open index, and may be repeated. FAILED_PRECONDITION has the requests
+// for the owner; the index is then unmanaged.
+Status AttachIsmPolicy(RestClient& client, const std::string& index,
+                       const IsmAssignment& assignment);
 
 // See ClusterApi.
 StatusOr<IsmAssignments> ReadIsmAssignments(RestClient& client,

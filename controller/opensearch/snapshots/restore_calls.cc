@@ -9,6 +9,7 @@
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_cluster.h"
 #include "controller/opensearch/snapshots/data_streams.h"
+#include "controller/opensearch/snapshots/ism.h"
 
 namespace drover::opensearch {
 namespace {
@@ -170,9 +171,7 @@ Status SendRestore(RestClient& client, const rollout::RestorePlan& plan, bool sa
     body["ignore_index_settings"] = {"index.blocks.*", "index.routing.allocation.*"};
   }
   if (unmanaged) {
-    // Most versions of ISM skip an index only if both are false.
-    body["index_settings"]["index.plugins.index_state_management.auto_manage"] = false;
-    body["index_settings"]["index.opendistro.index_state_management.auto_manage"] = false;
+    for (const char* setting : kAutoManageSettings) body["index_settings"][setting] = false;
   }
   return SendOnce(client, plan, body);
 }

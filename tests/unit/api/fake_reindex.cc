@@ -136,8 +136,8 @@ Status FakeReindexApi::CreateTemporary(const std::string& index) {
   temporary.uuid = NewUuid();
   temporary.created_version = kVersion;
   temporary.settings["index.hidden"] = "true";
-  temporary.record = rollout::ReindexRecord{index,         from.uuid,  !from.open, from.write_block,
-                                            from.settings, from.policy};
+  temporary.record = rollout::ReindexRecord{
+      index, from.uuid, !from.open, from.write_block, from.settings, from.policy, from.state};
   indices[TemporaryIndex(index)] = temporary;
   kept_names_.insert(index);
   return Changed("CreateTemporary");
@@ -253,10 +253,12 @@ Status FakeReindexApi::PutSettings(const std::string& index,
   return Changed("PutSettings");
 }
 
-Status FakeReindexApi::AttachPolicy(const std::string& index, const std::string& policy) {
+Status FakeReindexApi::AttachPolicy(const std::string& index, const std::string& policy,
+                                    const std::string& state) {
   const std::lock_guard lock(mutex_);
   if (!refusal.ok()) return refusal;
   indices.at(index).policy = policy;
+  indices.at(index).state = state;
   return Changed("AttachPolicy");
 }
 

@@ -21,7 +21,7 @@ struct FakeIndex {
   std::string cloned_from;
   std::optional<rollout::ReindexRecord> record;
   std::set<std::string> aliases;
-  std::string policy;
+  std::string policy, state;
   uint64_t documents = 0;
   uint64_t updates = 0;  // that were acknowledged, and are in it
 };
@@ -53,7 +53,8 @@ class FakeReindexApi final : public opensearch::ReindexApi {
   Status PutSettings(const std::string& index, const rollout::IndexSettings& settings) override;
   Status MoveAliases(const std::string& index) override;
   Status ForgetRecord(const std::string& index) override;
-  Status AttachPolicy(const std::string& index, const std::string& policy) override;
+  Status AttachPolicy(const std::string& index, const std::string& policy,
+                      const std::string& state) override;
   Status DeleteTemporary(const std::string& index) override;
   Status GiveName(const std::string& index) override;
 

@@ -144,12 +144,14 @@ TEST(ReindexTest, WhatWasSetBeforeIsPutBack) {
   logs.open = false;
   logs.write_block = "false";
   logs.policy = "hot-cold";
+  logs.state = "cold";
   const auto end = RunToEnd(api);
   ASSERT_TRUE(end.ok()) << end.status();
   ExpectMadeAnew(api);
   EXPECT_FALSE(api.indices.at("logs").open);
   EXPECT_EQ(api.indices.at("logs").write_block, "false");
   EXPECT_EQ(api.indices.at("logs").policy, "hot-cold");
+  EXPECT_EQ(api.indices.at("logs").state, "cold");
 }
 
 TEST(ReindexTest, ABlockOfSomebodyElseStays) {

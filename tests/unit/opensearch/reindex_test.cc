@@ -158,11 +158,15 @@ class ReindexApiTest : public ::testing::Test {
     if (seen.method == "GET" && seen.target.ends_with("/_count")) return {200, R"({"count":12})"};
     if (seen.target.starts_with("/_reindex")) return {200, R"({"task":"n1:4"})"};
     if (seen.target.starts_with("/_plugins/_ism/explain")) {
+      if (!explained_.is_null()) return {200, json({{"logs", explained_}}).dump()};
       if (is_managed_) {
         return {200, R"({"logs":{"index.plugins.index_state_management.policy_id":"expire"}})"};
       }
       return {400, R"({"error":"no handler found"})"};
     }
+    if (seen.Line() == "POST /.opendistro-ism-config/_search")
+      return {200, json({{"hits", {{"hits", ism_documents_}}}}).dump()};
+    if (seen.target.starts_with("/_plugins/_ism/")) return {200, R"({"updated_indices":1})"};
     if (seen.method == "GET" && seen.target.starts_with("/_index_template")) return {404, "{}"};
     if (const size_t at = seen.target.find("/_block/"); at != std::string::npos) {
       const json blocked = {{"name", seen.target.substr(1, at - 1)}, {"blocked", shards_confirm_}};
@@ -195,7 +199,7 @@ class ReindexApiTest : public ::testing::Test {
     return {};
   }
 
-  json state_ = json::object();
+  json state_ = json::object(), explained_, ism_documents_ = json::array();
   bool is_blocked_ = false, shards_confirm_ = true;
   std::mutex mutex_;
   std::vector<SeenRequest> requests_;
@@ -266,6 +270,43 @@ TEST_F(ReindexApiTest, OnlyAManagedIndexThatHasRolledOverSkipsTheRollover) {
   is_managed_ = true;
   EXPECT_FALSE(skips(json::object()));
   EXPECT_TRUE(skips(rolled_over));
+}
+
+TEST_F(ReindexApiTest, NoIsmTemplateTakesAnyCopyOfAnUnmanagedIndex) {
+  explained_ = {{"index.plugins.index_state_management.policy_id", nullptr}};
+  Put("logs", Index("old-uuid", "135249827", false));
+  ASSERT_TRUE(api_->CreateTemporary("logs").ok());
+  json temporary = Index("new-uuid", "136408227", true);
+  temporary["mappings"]["_doc"] = Sent("PUT /drover-reindex-logs")["mappings"];
+  Put(kTemporary, temporary);
+  ASSERT_TRUE(api_->KeepOld("logs").ok());
+  ASSERT_TRUE(api_->Clone("logs").ok());
+  for (const char* line : {"PUT /drover-reindex-logs", "PUT /logs/_clone/drover-old-logs",
+                           "PUT /drover-reindex-logs/_clone/logs"}) {
+    json settings = Sent(line)["settings"];
+    EXPECT_EQ(settings["index.plugins.index_state_management.auto_manage"], "false") << line;
+    EXPECT_EQ(settings["index.opendistro.index_state_management.auto_manage"], "false") << line;
+  }
+}
+
+TEST_F(ReindexApiTest, ACompletedPolicyKeepsItsStateOrTheIndexIsRefused) {
+  explained_ = {{"index.plugins.index_state_management.policy_id", "expire"},
+                {"index_uuid", "old-uuid"},
+                {"policy_completed", true}};
+  Put("logs", Index("old-uuid", "135249827", false));
+  const auto hidden = api_->Look("logs", "");
+  ASSERT_TRUE(hidden.ok()) << hidden.status();
+  EXPECT_THAT(hidden->obstacles,
+              ::testing::Contains(::testing::HasSubstr("may not read its state")));
+  ism_documents_ = json::parse(R"([
+    {"_source": {"managed_index_metadata": {"index_uuid": "old-uuid", "state": {"name": "hold"}}}},
+    {"_source": {"managed_index": {"index": "logs", "index_uuid": "old-uuid", "policy_id": "expire"}}}])");
+  ASSERT_TRUE(api_->CreateTemporary("logs").ok());
+  const auto record = ReadRecord(Sent("PUT /drover-reindex-logs")["mappings"]);
+  ASSERT_TRUE(record);
+  ASSERT_TRUE(api_->AttachPolicy("logs", record->policy, record->state).ok());
+  EXPECT_EQ(Sent("POST /_plugins/_ism/change_policy/logs"),
+            json({{"policy_id", "expire"}, {"state", "hold"}}));
 }
 
 TEST_F(ReindexApiTest, HandsOverInOneCallThatFailsWhereTheCopyWasGivenUp) {
