@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "controller/jobs/reindex/index_reindex.h"
+#include "controller/rollout/planning/match.h"
 
 namespace drover::jobs {
 namespace {
@@ -18,6 +19,17 @@ constexpr Millis kFirstRetry{5'000};  // after a failure; each time twice as lon
 constexpr Millis kLongestRetry{600'000};
 constexpr Millis kPatience{60'000};    // for shards; then it looks again later
 constexpr Millis kLastMoment{10'000};  // of work that the workers' end has caught
+
+// Another cluster may have taken over the endpoints, and be in a reindex of its own.
+Status CheckOwnCluster(const rollout::ClusterSpec& spec, const rollout::World& world) {
+  const auto answers = [](const rollout::Match& match) {
+    return match.node != nullptr && match.service != nullptr && match.service->container &&
+           match.service->container->state == "running";
+  };
+  if (std::ranges::any_of(rollout::MatchMembers(spec, world), answers)) return OkStatus();
+  return FailedPrecondition(
+      "no host confirms that the nodes at its endpoints are those of its cluster file");
+}
 
 }  // namespace
 
@@ -102,6 +114,8 @@ Status ReindexCare::Find(Case& one) {
   DROVER_ASSIGN_OR_RETURN(one.api, parts_.reindex_api(spec));
   DROVER_ASSIGN_OR_RETURN(one.indexes, one.api->Unfinished());
   if (one.indexes.empty() || one.hold) return OkStatus();
+  DROVER_ASSIGN_OR_RETURN(const rollout::World world, parts_.coordinator->Observe(one.cluster));
+  DROVER_RETURN_IF_ERROR(CheckOwnCluster(spec, world));
   DROVER_ASSIGN_OR_RETURN(one.hold, parts_.coordinator->LockCluster(one.cluster, "a reindex"));
   const std::lock_guard lock(mutex_);
   ++held_[one.cluster];

@@ -97,6 +97,10 @@ class FakeCoordinator final : public driver::Coordinator {
   driver::SubscriptionId SubscribeRecords(driver::RecordObserver observer) override;
   void Unsubscribe(driver::SubscriptionId id) override;
   void Append(const rollout::Record& record) override;
+  std::vector<rollout::Record> Appended() {
+    const std::lock_guard lock(mutex_);
+    return appended;
+  }
   void Show(const std::vector<store::StoredRecord>& records) override;
 
   rollout::World world;

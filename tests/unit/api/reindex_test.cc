@@ -286,6 +286,12 @@ class ReindexServiceTest : public ::testing::Test {
   ReindexServiceTest() {
     EXPECT_TRUE(
         served.clusters.PutCluster({"search-prod", "search-prod h1/search/os", Time{}}).ok());
+    rollout::World& world = served.coordinator.world;
+    world.hosts = {TestHost("h1")};
+    rollout::ProjectView& project = world.projects[{"h1", "search"}] = world.hosts[0].projects[0];
+    project.services[0].name = "os";
+    project.services[0].environment["node.name"] = "os-1";
+    world.cluster.nodes.emplace_back().name = "os-1";
   }
 
   // Its last message and how it ended.
@@ -340,6 +346,15 @@ TEST_F(ReindexServiceTest, AStartPutsRightWhatADeadControllerHasLeft) {
   EXPECT_TRUE(Eventually([&] { return served.reindex_api->Calls().back() == "DeleteTemporary"; }));
   EXPECT_TRUE(Reindex({"logs"}).second.ok());
   ExpectMadeAnew(*served.reindex_api);
+}
+
+TEST_F(ReindexServiceTest, AStartLeavesTheReindexOfAnotherClusterAtTheSameAddressAlone) {
+  ASSERT_NO_FATAL_FAILURE(RunUntil(*served.reindex_api, "BeginCopy"));
+  served.coordinator.world.projects.at({"h1", "search"}).services[0].container->state = "exited";
+  served.control->PutReindexesRight();
+  ASSERT_TRUE(Eventually([&] { return !served.coordinator.Appended().empty(); }));
+  EXPECT_THAT(served.coordinator.Appended().front().text, HasSubstr("no host confirms"));
+  EXPECT_EQ(served.reindex_api->Calls().back(), "BeginCopy");
 }
 
 TEST_F(ReindexServiceTest, ARolloutThatHasNotEndedRefusesIt) {
