@@ -139,8 +139,8 @@ StatusOr<rollout::Rollout> LiveCoordinator::GetInspected(const std::string& roll
   return Get(paused.id.str());
 }
 
-// What an abort has to do, and whether it may, depends on which unfinished nodes run now.
-Status LiveCoordinator::InspectBeforeAbort(const RolloutId& id) {
+// An abort depends on which of them run now, and a resume on which version wrote their data last.
+Status LiveCoordinator::InspectUnfinishedNodes(const RolloutId& id) {
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout known, Get(id.str()));
   if (std::ranges::none_of(known.members, rollout::IsUnfinished)) return OkStatus();
   return GetInspected(id.str()).status();

@@ -234,7 +234,8 @@ StatusOr<rollout::Rollout> LiveCoordinator::Start(const std::string& plan_id, co
 StatusOr<rollout::Rollout> LiveCoordinator::Ask(const std::string& rollout_id,
                                                 const rollout::Asked& asked) {
   DROVER_ASSIGN_OR_RETURN(const RolloutId id, Resolve(rollout_id));
-  if (asked.request == rollout::Request::kAbort) DROVER_RETURN_IF_ERROR(InspectBeforeAbort(id));
+  if (asked.request == rollout::Request::kAbort || asked.request == rollout::Request::kResume)
+    DROVER_RETURN_IF_ERROR(InspectUnfinishedNodes(id));
   const Status status = loop_.Call<Status>(
       [this, id, asked] {
         const rollout::Rollout* rollout = driver_->Find(id);

@@ -123,7 +123,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
     RecordObserver on_record;
   };
 
-  Status InspectBeforeAbort(const RolloutId& id);
+  Status InspectUnfinishedNodes(const RolloutId& id);
   // driver_->Handle, unless another controller commands. On the loop.
   Status Handle(const RolloutId& id, rollout::EventBody body);
   void Report(const RolloutId& id, rollout::EventBody body);

@@ -32,10 +32,15 @@ ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout) {
   const auto serves_old = [](const MemberState& m) {
     return !m.NewImageRan() && !m.node.stopped();
   };
-  options.data_versions = plan.StopsAll() && plan.ChangesVersion() && !plan.undo &&
-                          !plan.request.repair &&
-                          std::ranges::any_of(rollout.members, serves_old) &&
-                          std::ranges::any_of(rollout.members, &MemberState::NewImageRan);
+  const bool is_mixed = plan.StopsAll() && std::ranges::any_of(rollout.members, serves_old) &&
+                        std::ranges::any_of(rollout.members, &MemberState::NewImageRan);
+  // Or have tried any version on a node that has failed.
+  const bool is_retried = rollout.phase == Phase::kRolling &&
+                          std::ranges::any_of(rollout.members, [](const MemberState& m) {
+                            return m.step == MemberStep::kPending && m.node.stopped();
+                          });
+  options.data_versions =
+      plan.ChangesVersion() && !plan.undo && !plan.request.repair && (is_mixed || is_retried);
   options.identity = IdentityOf(rollout);
   options.inventory = options.count = observe.with_inventory;
   if (plan.undo && observe.with_hosts) options.returning = plan.members;

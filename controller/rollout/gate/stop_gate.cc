@@ -141,12 +141,17 @@ RuleVerdict NoPauseWasAsked(const StopGate& gate) {
   return verdict::DoFirst{PauseForHolds};
 }
 
-// Of a node that is down, only a container that somebody else has made says something new.
+// Of a node that is down, only its data or a container that somebody else has made says something
+// new.
 std::optional<Version> CurrentVersion(const StopGate& gate, int i) {
   if (const NodeView* node = NodeOf(gate.e, i, gate.world.cluster.nodes))
     return ParseVersion(node->version);
   const PlannedMember& planned = gate.e.planned(i);
   const ServiceView* service = gate.world.Service(planned.host, planned.project, planned.service);
+  const Plan& plan = gate.e.plan();
+  if (service != nullptr && service->node && !plan.undo && !plan.request.repair &&
+      ParseVersion(service->node->version) > ParseVersion(plan.Target()))
+    return ParseVersion(service->node->version);
   if (service == nullptr || !service->container) return std::nullopt;
   const std::string& image = service->container->image;
   const auto tag = ParseVersionTag(image);
