@@ -5,6 +5,8 @@ namespace drover::rollout {
 
 // Index State Management stores its policies here, and one job for each index that it manages.
 inline constexpr char kIsmIndex[] = ".opendistro-ism-config";
+// Security Analytics stores the log types of users here, and rewrites its own at each start.
+inline constexpr char kLogTypesIndex[] = ".opensearch-sap-log-types-config";
 
 }  // namespace drover::rollout
 

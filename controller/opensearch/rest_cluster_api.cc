@@ -18,6 +18,7 @@
 #include "controller/opensearch/parse/parse_indices.h"
 #include "controller/opensearch/parse/parse_snapshots.h"
 #include "controller/opensearch/permissions.h"
+#include "controller/opensearch/plugin_objects.h"
 #include "controller/opensearch/rejections.h"
 #include "controller/opensearch/retry_shards.h"
 #include "controller/opensearch/security_check.h"
@@ -159,6 +160,7 @@ class RestClusterApi final : public ClusterApi {
     if (answer.ok() && answer->status < 400) {
       AddIndexOperations(ParseJson(answer->body), seen->indices);
     }
+    AddPluginObjects(client_, seen);
   }
 
   Status Flush() override {

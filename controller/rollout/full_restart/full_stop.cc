@@ -283,7 +283,7 @@ void NoteOperationsBeforeStop(Engine& e, const World& world) {
   for (const IndexView& index : world.cluster.indices) {
     if (CountsAsWritten(index)) operations[OperationsKey(index)] = *index.operations;
   }
-  AddDocumentCounts(world.cluster, &operations);
+  AddComparedObjects(world.cluster, &operations);
   e.r().backups.CountedBeforeStop(std::move(operations));
 }
 
@@ -304,7 +304,7 @@ void NoteOperations(Engine& e, const World& world) {
     at_stop[OperationsKey(index)] =
         *index.operations - std::min(*index.operations, index.new_operations);
   }
-  KeepDocumentCounts(e.r().backups.operations().value_or(OperationCounts()), &at_stop);
+  KeepComparedObjects(e.r().backups.operations().value_or(OperationCounts()), &at_stop);
   e.r().backups.Counted(std::move(at_stop));
 }
 

@@ -1,24 +1,23 @@
-// Counts the writes that the restore of a volume backup discards. Declared in rollback.h.
+#include "controller/rollout/rollback/lost_writes.h"
+
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 
+#include "common/base/words.h"
+#include "controller/model/ism_index.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
 namespace {
 
-using OperationCounts = std::map<std::string, uint64_t>;
-
 constexpr size_t kMostNamedIndexes = 20;
+// An object's key is "#KIND/ID", and "#KIND/" says that its kind was read. No index name has a '#'.
+constexpr char kObjectMark = '#';
+constexpr char kUncountedIndexes[] = "#uncounted/";
 
-// The nodes write to these by themselves, and they hold nothing that a user has created.
-bool IsHousekeepingIndex(const std::string& name) {
-  return IsPluginLog(name) || name.starts_with(".opendistro-ism-managed-index-history-") ||
-         name == ".opendistro-job-scheduler-lock" || name == ".opensearch-alerting-config-lock" ||
-         name == ".plugins-ml-config" || name == ".tasks";
-}
+std::string KeyOfKind(const std::string& kind) { return kObjectMark + kind + "/"; }
 
 // Earlier releases stored no UUID, and an observation may lack it. Then the name decides.
 auto FindIndex(const std::map<std::string, uint64_t>& at_stop, const IndexView& index) {
@@ -28,47 +27,67 @@ auto FindIndex(const std::map<std::string, uint64_t>& at_stop, const IndexView& 
   return next != at_stop.end() && next->first.starts_with(index.name + "/") ? next : at_stop.end();
 }
 
-// Beside the counts of operations. No index name has a '#'.
-constexpr char kDocumentsKey[] = "#documents/";
-
-// At a node's start, Security Analytics rewrites its hundreds of built-in documents. A client
-// changes a few, or their number. Dashboards can import over all of its objects.
-bool IsRewrittenAtStart(const IndexView& index, uint64_t writes, const OperationCounts& at_stop,
-                        size_t nodes) {
-  constexpr uint64_t kFewestDocuments = 20;
-  const auto before = at_stop.find(kDocumentsKey + index.name);
-  return before != at_stop.end() && index.docs == before->second &&
-         !index.name.starts_with(".kibana") && before->second >= kFewestDocuments &&
-         2 * writes >= before->second && writes <= before->second * nodes;
+bool IsUncounted(const IndexView& index) {
+  return !index.operations && !IsHousekeepingIndex(index.name);
 }
 
-struct IndexWrites {
-  uint64_t count = 0;
-  bool at_start = false;  // by a plugin
-};
-
 // By index name, for those that have changed.
-std::map<std::string, IndexWrites> WritesByIndex(OperationCounts at_stop,
-                                                 const ClusterObservation& cluster) {
-  std::map<std::string, IndexWrites> writes;
+OperationCounts WritesByIndex(OperationCounts at_stop, const ClusterObservation& cluster) {
+  OperationCounts writes;
   for (const IndexView& index : cluster.indices) {
-    if (!CountsAsWritten(index)) continue;
-    const uint64_t now = *index.operations;
     const auto before = FindIndex(at_stop, index);
+    const uint64_t now = index.operations.value_or(0);
     if (before == at_stop.end()) {
-      writes[index.name].count = std::max<uint64_t>(1, now);
+      if (CountsAsWritten(index)) writes[index.name] = std::max<uint64_t>(1, now);
       continue;
     }
-    if (now != before->second) {
-      const uint64_t count = now > before->second ? now - before->second : 1;
-      writes[index.name] = {count, IsRewrittenAtStart(index, count, at_stop, cluster.nodes.size())};
-    }
+    if (now != before->second) writes[index.name] = now > before->second ? now - before->second : 1;
     at_stop.erase(before);
   }
   for (const auto& [gone, operations] : at_stop) {
-    if (!gone.starts_with(kDocumentsKey)) ++writes[gone.substr(0, gone.find('/'))].count;
+    if (!gone.starts_with(kObjectMark)) ++writes[gone.substr(0, gone.find('/'))];
   }
+  // Earlier releases counted some of them.
+  std::erase_if(writes, [](const auto& one) { return IsHousekeepingIndex(one.first); });
   return writes;
+}
+
+// "ISM policy logs", for each that is new, changed or gone.
+std::vector<std::string> ChangedObjects(const OperationCounts& at_stop, const std::string& kind,
+                                        OperationCounts now) {
+  std::vector<std::string> changed;
+  const std::string prefix = KeyOfKind(kind);
+  for (auto was = at_stop.upper_bound(prefix);
+       was != at_stop.end() && was->first.starts_with(prefix); ++was) {
+    const std::string id = was->first.substr(prefix.size());
+    const auto is = now.extract(id);
+    if (is.empty() || is.mapped() != was->second) changed.push_back(kind + " " + id);
+  }
+  for (const auto& [id, revision] : now) changed.push_back(kind + " " + id);
+  return changed;
+}
+
+// Those that were open, or did not exist, at the stop.
+std::vector<std::string> NewlyUncountedIndexes(const OperationCounts& at_stop,
+                                               const ClusterObservation& cluster) {
+  std::vector<std::string> names;
+  for (const IndexView& index : cluster.indices) {
+    if (IsUncounted(index) && !at_stop.contains(kUncountedIndexes + OperationsKey(index)) &&
+        (at_stop.contains(kUncountedIndexes) || FindIndex(at_stop, index) != at_stop.end()))
+      names.push_back(index.name);
+  }
+  return names;
+}
+
+bool CanCount(const OperationCounts& at_stop, const ClusterObservation& cluster) {
+  const auto is_counted = [](const IndexView& index) { return index.operations.has_value(); };
+  // An index whose primaries have not all started has no count, and must not pass for a deleted
+  // one.
+  const auto has_lost_its_count = [&at_stop](const IndexView& index) {
+    return index.open && IsUncounted(index) && FindIndex(at_stop, index) != at_stop.end();
+  };
+  return (cluster.indices.empty() || std::ranges::any_of(cluster.indices, is_counted)) &&
+         std::ranges::none_of(cluster.indices, has_lost_its_count);
 }
 
 // Dashboards migrates by copying its saved objects from .kibana_N to .kibana_N+1.
@@ -89,6 +108,13 @@ std::string DescribeMigration(const std::string& name, const OperationCounts& at
 
 }  // namespace
 
+bool IsHousekeepingIndex(const std::string& name) {
+  return IsPluginLog(name) || name.starts_with(".opendistro-ism-managed-index-history-") ||
+         name == kIsmIndex || name == kLogTypesIndex || name == ".opendistro-job-scheduler-lock" ||
+         name == ".opensearch-alerting-config-lock" || name == ".plugins-ml-config" ||
+         name == ".tasks";
+}
+
 bool CountsAsWritten(const IndexView& index) {
   return index.operations && !IsHousekeepingIndex(index.name);
 }
@@ -97,47 +123,67 @@ std::string OperationsKey(const IndexView& index) {
   return index.uuid.empty() ? index.name : index.name + "/" + index.uuid;
 }
 
-void AddDocumentCounts(const ClusterObservation& cluster, OperationCounts* counts) {
+void AddComparedObjects(const ClusterObservation& cluster, OperationCounts* counts) {
+  (*counts)[kUncountedIndexes] = 0;
   for (const IndexView& index : cluster.indices) {
-    if (CountsAsWritten(index) && !IsUserIndex(index.name) && index.docs)
-      (*counts)[kDocumentsKey + index.name] = *index.docs;
+    if (IsUncounted(index)) (*counts)[kUncountedIndexes + OperationsKey(index)] = 0;
+  }
+  for (const auto& [kind, objects] : cluster.plugin_objects) {
+    if (!objects) continue;
+    (*counts)[KeyOfKind(kind)] = 0;
+    for (const auto& [id, revision] : *objects) (*counts)[KeyOfKind(kind) + id] = revision;
   }
 }
 
-void KeepDocumentCounts(const OperationCounts& from, OperationCounts* to) {
+void KeepComparedObjects(const OperationCounts& from, OperationCounts* to) {
   for (const auto& entry : from) {
-    if (entry.first.starts_with(kDocumentsKey)) to->insert(entry);
+    if (entry.first.starts_with(kObjectMark)) to->insert(entry);
   }
+}
+
+std::string LostWrites::CountInWords() const {
+  return (is_lower_bound ? "at least " : "") + std::to_string(count) +
+         (count == 1 ? " operation" : " operations");
+}
+
+std::optional<LostWrites> FindLostWrites(const OperationCounts& at_stop,
+                                         const ClusterObservation& cluster) {
+  if (!CanCount(at_stop, cluster)) return std::nullopt;
+  LostWrites lost;
+  OperationCounts writes = WritesByIndex(at_stop, cluster);
+  std::vector<std::string> details, of_system, objects, unread;
+  for (const auto& [index, count] : writes) {
+    if (IsUserIndex(index)) continue;
+    of_system.push_back(std::to_string(count) + (count == 1 ? " write in " : " writes in ") +
+                        index + DescribeMigration(index, at_stop, cluster));
+  }
+  if (!of_system.empty())
+    details.push_back(Join(of_system, kMostNamedIndexes) + ", by a client or a plugin");
+  if (const auto uncounted = NewlyUncountedIndexes(at_stop, cluster); !uncounted.empty()) {
+    for (const std::string& index : uncounted) writes.emplace(index, 1);
+    lost.is_lower_bound = true;
+    details.push_back("what was written to the closed or red index " +
+                      Join(uncounted, kMostNamedIndexes) + ", which cannot be counted");
+  }
+  for (const auto& [kind, now] : cluster.plugin_objects) {
+    if (now && at_stop.contains(KeyOfKind(kind))) {
+      std::ranges::copy(ChangedObjects(at_stop, kind, *now), std::back_inserter(objects));
+    } else if (!now || !now->empty()) {
+      unread.push_back(kind);
+    }
+  }
+  if (!objects.empty()) details.push_back("a change of " + Join(objects, kMostNamedIndexes));
+  lost.count = objects.size();
+  for (const auto& [index, count] : writes) lost.count += count;
+  lost.details = Joined(details, ", and ");
+  lost.not_compared = Joined(unread, ", ");
+  return lost;
 }
 
 std::optional<uint64_t> WrittenSince(const OperationCounts& at_stop,
                                      const ClusterObservation& cluster) {
-  const auto is_counted = [](const IndexView& index) { return index.operations.has_value(); };
-  if (!cluster.indices.empty() && std::ranges::none_of(cluster.indices, is_counted))
-    return std::nullopt;
-  // An index whose primaries have not all started has no count, and must not pass for a deleted
-  // one.
-  const auto has_lost_its_count = [&at_stop](const IndexView& index) {
-    return index.open && !index.operations && FindIndex(at_stop, index) != at_stop.end();
-  };
-  if (std::ranges::any_of(cluster.indices, has_lost_its_count)) return std::nullopt;
-  uint64_t written = 0;
-  for (const auto& [index, writes] : WritesByIndex(at_stop, cluster))
-    written += writes.at_start ? 0 : writes.count;
-  return written;
-}
-
-std::string DescribeSystemWrites(const OperationCounts& at_stop,
-                                 const ClusterObservation& cluster) {
-  std::vector<std::string> parts;
-  for (const auto& [index, writes] : WritesByIndex(at_stop, cluster)) {
-    if (IsUserIndex(index)) continue;
-    parts.push_back(std::to_string(writes.count) +
-                    (writes.count == 1 ? " write in " : " writes in ") + index +
-                    (writes.at_start ? " (not counted: they look like a plugin's at its start)"
-                                     : DescribeMigration(index, at_stop, cluster)));
-  }
-  return parts.empty() ? "" : Join(parts, kMostNamedIndexes) + ", by a client or a plugin";
+  const std::optional<LostWrites> lost = FindLostWrites(at_stop, cluster);
+  return lost ? std::optional(lost->count) : std::nullopt;
 }
 
 }  // namespace drover::rollout

@@ -100,35 +100,31 @@ bool NeverServed(const Rollout& rollout, const ClusterObservation* cluster) {
 void CountLoss(const Rollout& rollout, const UsableBackups& backups,
                const ClusterObservation* cluster, WayBack* way) {
   const bool never_served = !backups.outdated && NeverServed(rollout, cluster);
-  std::optional<uint64_t> written;
-  if (never_served) written = 0;
-  if (cluster != nullptr && !never_served) {
-    const std::map<std::string, uint64_t> none;
-    if (backups.operations) written = WrittenSince(*backups.operations, *cluster);
-  }
-  way->lossy = written != uint64_t{0};
-  if (!written) {
-    way->loss = "loses every write since " + Stopped(rollout, backups) + "; " +
+  std::optional<LostWrites> lost;
+  if (never_served) lost.emplace();
+  if (cluster != nullptr && backups.operations)
+    lost = FindLostWrites(*backups.operations, *cluster);
+  way->lossy = !lost || lost->count > 0;
+  const std::string since = " since " + Stopped(rollout, backups);
+  if (!lost) {
+    way->loss = "loses every write" + since + "; " +
                 (backups.outdated ? "a node may have run since, and " : "") +
                 "Drover could not count them";
-  } else if (*written == 0) {
-    way->loss = "no loss of documents in open indexes: no client has written since " +
-                Stopped(rollout, backups) +
-                "; any later change to mappings, settings or closed indexes is lost";
-    const std::string own = cluster != nullptr && backups.operations && !never_served
-                                ? DescribeSystemWrites(*backups.operations, *cluster)
-                                : "";
-    if (!own.empty()) way->loss += ", and so are " + own;
-  } else if (const std::string named = DescribeSystemWrites(*backups.operations, *cluster);
-             !named.empty()) {
-    way->loss = "loses " + std::to_string(*written) +
-                (*written == 1 ? " operation" : " operations") + " since " +
-                Stopped(rollout, backups) + ", and any that follow; that includes " + named;
-  } else {
-    way->loss = "loses " + std::to_string(*written) +
-                (*written == 1 ? " operation that a client has" : " operations that clients have") +
-                " made since " + Stopped(rollout, backups) + ", and any that follow";
+    return;
   }
+  if (lost->count == 0) {
+    way->loss = "no loss of documents in open indexes: no client has written" + since +
+                "; any later change to mappings, settings or closed indexes is lost";
+  } else if (!lost->details.empty()) {
+    way->loss = "loses " + lost->CountInWords() + since + ", and any that follow; that includes " +
+                lost->details;
+  } else {
+    way->loss = "loses " + lost->CountInWords() +
+                (lost->count == 1 ? " that a client has made" : " that clients have made") + since +
+                ", and any that follow";
+  }
+  if (!lost->not_compared.empty())
+    way->loss += "; not compared, and lost if it has changed: any " + lost->not_compared;
 }
 
 // A rolling major upgrade backs up each cluster manager, which may be the only node.
@@ -271,12 +267,11 @@ std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& sta
   if (!PromisesNoLoss(plan) || (states.empty() && AwaitsCountOfWrites(plan, world))) return "";
   if (world.cluster_error.empty()) {
     const auto& operations = plan.undo->operations;
-    const auto written = operations ? WrittenSince(*operations, world.cluster) : std::nullopt;
-    if (!written) return "the cluster serves, and its writes since the backup cannot be counted";
-    if (*written == 0) return "";
-    const std::string named = DescribeSystemWrites(*operations, world.cluster);
-    return "clients have written since the plan was made: " + std::to_string(*written) +
-           " operations would be lost" + (named.empty() ? "" : "; that includes " + named);
+    const auto lost = operations ? FindLostWrites(*operations, world.cluster) : std::nullopt;
+    if (!lost) return "the cluster serves, and its writes since the backup cannot be counted";
+    if (lost->count == 0) return "";
+    return "clients have written since the plan was made: " + lost->CountInWords() +
+           " would be lost" + (lost->details.empty() ? "" : "; that includes " + lost->details);
   }
   for (size_t i = 0; i < plan.members.size(); ++i) {
     const PlannedMember& member = plan.members[i];

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "controller/model/observation.h"
+#include "controller/rollout/rollback/lost_writes.h"
 #include "controller/rollout/rollout.h"
 
 namespace drover::rollout {
@@ -65,27 +66,6 @@ bool LacksSnapshotData(const Rollout& rollout);
 // Members whose volume the new image has opened and that do not run the old version again; indexes
 // in the plan's members.
 std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObservation* cluster);
-
-// Whether a rollback counts operations on the index as lost: all but known logs and locks count.
-bool CountsAsWritten(const IndexView& index);
-// The counts at a stop also have the documents of each system index, by which a plugin's writes at
-// its start are told from a client's.
-void AddDocumentCounts(const ClusterObservation& cluster, std::map<std::string, uint64_t>* counts);
-void KeepDocumentCounts(const std::map<std::string, uint64_t>& from,
-                        std::map<std::string, uint64_t>* to);
-
-// "NAME/UUID", so that an index that was deleted and created again counts as a new one.
-std::string OperationsKey(const IndexView& index);
-
-// How many operations clients have made since the primaries had `at_stop`; nothing where the
-// cluster did not tell. An index that is new or gone counts as one more at least.
-std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_stop,
-                                     const ClusterObservation& cluster);
-
-// Those of them in indexes that may belong to a plugin: "3 writes in .plugins-ml-model, by a client
-// or a plugin". Empty if there are none.
-std::string DescribeSystemWrites(const std::map<std::string, uint64_t>& at_stop,
-                                 const ClusterObservation& cluster);
 
 // An index that keeps a node of version `from` from joining; empty if there is none.
 std::string NewerIndex(const ClusterObservation& cluster, const std::string& from);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
@@ -64,6 +65,10 @@ std::string UnnamedLoss(const Inventory& expected, const Inventory& now, bool is
   } else if (added > 0) {
     loss += "; about " + DocumentsInWords(added) + " so far, and any updates and deletions";
   }
+  std::vector<std::string> closed = ClosedIndices(now);
+  for (const std::string& index : ClosedIndices(expected)) std::erase(closed, index);
+  if (!closed.empty())
+    loss += "; not counted: what was written to the closed index " + Join(closed);
   if (!CompareSection(kSettingSection, expected, now).error.empty())
     loss += "; changes to settings and templates are lost too, and could not be listed";
   return loss;

@@ -249,28 +249,48 @@ TEST(LossTest, APauseDuringTheLastObservationStopsNothing) {
   EXPECT_EQ(h.most_down, 0U);
 }
 
-TEST(LossTest, APluginThatRewritesItsDocumentsAtItsStartIsNamedButNotCounted) {
-  const auto written = [](const std::string& name, uint64_t operations, uint64_t documents) {
-    ClusterObservation cluster;
-    cluster.nodes.resize(2);
-    IndexView& index = cluster.indices.emplace_back();
-    index.name = name;
-    index.docs = 400;
-    index.operations = 400;
-    std::map<std::string, uint64_t> at_stop = {{name, 400}};
-    AddDocumentCounts(cluster, &at_stop);
-    index.operations = 400 + operations;
-    index.docs = documents;
-    EXPECT_EQ(DescribeSystemWrites(at_stop, cluster).empty(), name == "logs");
-    return WrittenSince(at_stop, cluster);
-  };
-  const std::string types = ".opensearch-sap-log-types-config";
-  EXPECT_EQ(written(types, 800, 400), 0U);
-  EXPECT_EQ(written(types, 401, 401), 401U) << "a user has added a log type";
-  EXPECT_EQ(written(types, 1, 400), 1U);
-  EXPECT_EQ(written(types, 801, 400), 801U);
-  EXPECT_EQ(written(".kibana_1", 400, 400), 400U);
-  EXPECT_EQ(written("logs", 400, 400), 400U);
+TEST(LossTest, APluginsBookkeepingIsNoWriteButAnEditOfItsObjectsIs) {
+  ClusterObservation cluster;
+  for (const char* name : {".opendistro-ism-config", ".opensearch-sap-log-types-config"}) {
+    cluster.indices.emplace_back().name = name;
+    cluster.indices.back().operations = 800;
+  }
+  cluster.plugin_objects["ISM policy"] = OperationCounts{{"hist", 7}, {"logs", 8}};
+  OperationCounts at_stop;
+  AddComparedObjects(cluster, &at_stop);
+  EXPECT_EQ(WrittenSince(at_stop, cluster), 0U);
+
+  cluster.plugin_objects["ISM policy"] = OperationCounts{{"hist", 9}, {"new", 1}};
+  EXPECT_EQ(WrittenSince(at_stop, cluster), 3U);
+  EXPECT_THAT(FindLostWrites(at_stop, cluster).value_or(LostWrites()).details,
+              ::testing::AllOf(HasSubstr("a change of ISM policy hist"),
+                               HasSubstr("ISM policy logs"), HasSubstr("ISM policy new")));
+
+  const OperationCounts of_earlier_release = {{".opendistro-ism-config", 400},
+                                              {"#documents/.opendistro-ism-config", 28}};
+  EXPECT_EQ(WrittenSince(of_earlier_release, cluster), 0U);
+  EXPECT_EQ(FindLostWrites(of_earlier_release, cluster).value_or(LostWrites()).not_compared,
+            "ISM policy");
+}
+
+TEST(LossTest, ANewIndexThatIsClosedOrRedIsALossOfUnknownSize) {
+  ClusterObservation cluster;
+  cluster.indices.resize(2);
+  cluster.indices[0].name = "logs";
+  cluster.indices[0].operations = 5;
+  cluster.indices[1].name = "archive";
+  cluster.indices[1].open = false;
+  OperationCounts at_stop = {{"logs", 5}};
+  AddComparedObjects(cluster, &at_stop);
+  EXPECT_EQ(WrittenSince(at_stop, cluster), 0U);
+  for (const bool open : {true, false}) {
+    cluster.indices.resize(3);
+    cluster.indices[2].name = "today";
+    cluster.indices[2].open = open;
+    const LostWrites lost = FindLostWrites(at_stop, cluster).value_or(LostWrites());
+    EXPECT_EQ(lost.CountInWords(), "at least 1 operation");
+    EXPECT_THAT(lost.details, HasSubstr("closed or red index today"));
+  }
 }
 
 }  // namespace
