@@ -255,7 +255,6 @@ bool RecheckHolds(Engine& e, const World& world) {
     ApplyVerdict(e, &gate, kRecheck.id, verdict::Wait{found.awaited});
     return true;
   }
-  if (RenewsInventory(e)) RenewInventory(e, world);
   if (!found.unknown.empty()) {
     found.unknown.insert(found.unknown.begin(), found.warnings.begin(), found.warnings.end());
     ListAsNotChecked(e, Join(found.unknown));

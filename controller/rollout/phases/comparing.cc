@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include "common/base/words.h"
+#include "controller/model/ism_index.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/gate/majors.h"
@@ -31,6 +32,11 @@ bool WasDeleted(const Rollout& rollout, const World& world, const Inventory& bef
   const auto deleted = world.contents.deleted_indices.find(index);
   return deleted != world.contents.deleted_indices.end() && deleted->second >= before.at &&
          (!ReplacedAllData(rollout) || rollout.plan->undo->tier == 2);
+}
+
+std::string WhoDeletes(const World& world) {
+  const bool has_ism = std::ranges::count(world.cluster.indices, kIsmIndex, &IndexView::name) > 0;
+  return has_ism ? "clients or ISM policies" : "clients";
 }
 
 // Takes those indexes out of `missing`.
@@ -77,17 +83,22 @@ bool IsNewIndex(const Inventory& inventory, const std::string& index) {
 }
 
 bool RenewsInventory(const Engine& e) {
-  const Plan& plan = e.plan();
-  return e.r().inventory && plan.StopsAll() && !plan.undo && plan.snapshot.empty() &&
-         !NewImageRan(e.r());
+  return e.r().inventory && e.plan().StopsAll() && !NewImageRan(e.r());
 }
 
 void RenewInventory(Engine& e, const World& world) {
+  Inventory before = *e.r().inventory;
   Inventory inventory = TakeInventory(e.plan().spec, world);
-  for (const auto& [name, section] : e.r().inventory->sections) {
+  for (const auto& [name, section] : before.sections) {
     if (name == kSettingSection || name.starts_with(kServiceSections)) {
       inventory.sections[name] = section;
     }
+  }
+  // A rollback needs only the last count of what it replaces. A red cluster gives none.
+  if (e.plan().undo && inventory.documents.empty() && !before.documents.empty()) return;
+  if (!e.plan().undo && !e.plan().snapshot.empty()) {
+    before.sections_at_stop = std::move(inventory.sections);
+    inventory = std::move(before);
   }
   e.r().inventory = std::make_shared<const Inventory>(std::move(inventory));
 }
@@ -168,7 +179,8 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
   if (e.plan().adopted)
     lines.emplace_back("compared with the cluster as it was when it was adopted");
   if (!same.empty()) lines.push_back(Routine(e, "as before: " + Join(same, 7)));
-  if (!deleted.empty()) lines.push_back("deleted by clients: " + Join(deleted, kMostObjects));
+  if (!deleted.empty())
+    lines.push_back("deleted by " + WhoDeletes(world) + ": " + Join(deleted, kMostObjects));
   if (!changed.empty()) lines.push_back("changed: " + Join(changed, kMostObjects));
   if (!missing.empty()) {
     lines.push_back("missing: " + Join(missing, kMostObjects));
@@ -225,7 +237,10 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   for (const auto& [index, docs] : before) {
     sum_before += docs;
     sum_now += now[index];
-    if (now[index] >= docs) continue;
+    // ISM removes an index's documents with the index, but its policies would be gone with all.
+    if (now[index] >= docs ||
+        (IsHousekeepingIndex(index) && (index != kIsmIndex || now[index] > 0)))
+      continue;
     lines.push_back("index " + index + ": " + std::to_string(now[index]) + " documents, " +
                     std::to_string(docs) + " before: check whether clients deleted them");
   }
@@ -235,7 +250,8 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   if (uncounted.empty() || !before.empty())
     lines.push_back(lines.empty() ? Routine(e, sums) : sums);
   if (deleted > 0)
-    lines.push_back("documents in the indexes that clients deleted: " + std::to_string(deleted));
+    lines.push_back("documents in the indexes that " + WhoDeletes(world) +
+                    " deleted: " + std::to_string(deleted));
   return lines;
 }
 

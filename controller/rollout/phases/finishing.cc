@@ -116,12 +116,11 @@ void AddUndone(Engine& e, const World& world) {
         "the operations could not be counted at the stop, so the loss may be larger");
   }
   if (e.r().inventory && e.plan().StopsAll()) {
-    const SectionChanges indexes =
-        CompareSection(kIndexSection, ExpectedInventory(e.r()), *e.r().inventory);
-    if (!indexes.added.empty()) e.r().outcome.push_back("not kept: " + Join(indexes.added, 20));
-    // Clients may have written since the restore, so the earlier count is the better one.
-    const Inventory restored =
-        undo.expected.documents.empty() ? TakeInventory(e.plan().spec, world) : undo.expected;
+    const Inventory now = TakeInventory(e.plan().spec, world);
+    const std::vector<std::string> gone =
+        IndexesNotKept(ExpectedInventory(e.r()), *e.r().inventory, now);
+    if (!gone.empty()) e.r().outcome.push_back("not kept: " + Join(gone, 20));
+    const Inventory restored = RestoredInventory(undo.expected, now, world.cluster);
     const uint64_t lost = DocumentsAdded(restored, *e.r().inventory);
     if (undo.tier == 3 && !restored.documents.empty() && lost > 0)
       e.r().outcome.push_back("documents that were not restored: about " + std::to_string(lost));

@@ -201,6 +201,8 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     look.with_operations = CountsOperations(e.plan());
     look.with_hosts = GateNeedsHosts(e, batch);
     AskForRecheck(e, &look);
+    // The ending of a rollback from the snapshot counts its loss from this.
+    if (e.plan().undo && e.plan().undo->tier == 3 && RenewsInventory(e)) look.with_inventory = true;
     e.Do(kOwnSlot, "gate", look);
   } else if (AllAt(e, batch, MemberStep::kFreeze)) {
     Freeze(e);
@@ -269,6 +271,8 @@ void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& see
   if (AllAt(e, batch, MemberStep::kPending)) {
     if (asked.with_images ? RecheckHolds(e, seen.world) : NeedsRecheckAfterAll(e, seen.world))
       return;
+    if (asked.with_inventory && seen.world.cluster_error.empty() && RenewsInventory(e))
+      RenewInventory(e, seen.world);
     if (StartDependencies(e, seen.world) == Flow::kWait) return;
     OnGate(e, seen.world, /*first_pass=*/true);
   } else if (AllAt(e, batch, MemberStep::kFlush)) {

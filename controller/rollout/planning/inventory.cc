@@ -82,6 +82,12 @@ void ListServices(const ClusterSpec& spec, const World& world, Inventory* invent
   }
 }
 
+// ISM sets these itself, minutes after a start.
+bool IsSettingOfIsm(const std::string& object) {
+  return object.ends_with(".index_state_management.metadata_migration.status") ||
+         object.ends_with(".index_state_management.template_migration.control");
+}
+
 // A password or a signed query in a URL.
 bool IsUrlWithSecret(const std::string& value) {
   const size_t scheme = value.find("://");
@@ -175,6 +181,8 @@ SectionChanges CompareSection(const std::string& section, const Inventory& befor
   for (const auto& [object, state] : is->second.objects) {
     if (!was->second.objects.contains(object)) changes.added.push_back(object);
   }
+  for (auto* objects : {&changes.missing, &changes.changed, &changes.added})
+    std::erase_if(*objects, IsSettingOfIsm);
   return changes;
 }
 

@@ -42,6 +42,8 @@ struct Inventory {
   std::map<std::string, uint64_t> documents = {};
   // When each of those indexes was created, in Unix milliseconds. A restore keeps that time.
   std::map<std::string, uint64_t> created = {};
+  // If the rollout takes both a snapshot and volume backups: `sections` for the latter.
+  std::map<std::string, InventorySection> sections_at_stop = {};
   bool operator==(const Inventory&) const = default;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "controller/model/ism_index.h"
 #include "controller/rollout/checks/calls.h"
@@ -15,8 +16,8 @@
 namespace drover::rollout {
 namespace {
 
-// The inventory is from the upgrade's start. Volume backups also have the indexes that clients
-// created from then until the stop. One without operations may be from just after the restart.
+// Volume backups also have the indexes that clients created between the inventory and the stop.
+// One without operations may be from just after the restart.
 void ExpectIndexesAtStop(const ClusterObservation& cluster, const Inventory& now, Undo* undo) {
   const auto expected = undo->expected.sections.find(kIndexSection);
   if (!undo->operations || expected == undo->expected.sections.end()) return;
@@ -28,6 +29,14 @@ void ExpectIndexesAtStop(const ClusterObservation& cluster, const Inventory& now
         object != objects.end())
       expected->second.objects.insert(*object);
   }
+}
+
+void ExpectSections(std::map<std::string, InventorySection> sections, Inventory* expected) {
+  expected->sections = std::move(sections);
+  const InventorySection& indexes = expected->sections[kIndexSection];
+  std::erase_if(expected->documents, [&indexes](const auto& index) {
+    return !indexes.objects.contains(IndexObject(index.first));
+  });
 }
 
 // Those that clients deleted between the inventory and the snapshot.
@@ -65,6 +74,8 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   Undo& undo = *plan->undo;
   if (undone.inventory) {
     undo.expected = *undone.inventory;
+    auto at_stop = std::exchange(undo.expected.sections_at_stop, {});
+    if (undo.tier == 2 && !at_stop.empty()) ExpectSections(std::move(at_stop), &undo.expected);
   } else if (const RepositoryView& known = undone.plan->repository; known.exists) {
     undo.expected.repositories = {{known.name, known.type, known.settings}};
   }

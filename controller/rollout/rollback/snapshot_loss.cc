@@ -34,6 +34,33 @@ uint64_t DocumentsAdded(const Inventory& before, const Inventory& now) {
   return added;
 }
 
+std::vector<std::string> IndexesNotKept(const Inventory& expected, const Inventory& replaced,
+                                        const Inventory& now) {
+  std::vector<std::string> objects = CompareSection(kIndexSection, expected, replaced).added;
+  for (const auto& [index, created] : now.created) {
+    const auto was = replaced.created.find(index);
+    if (was != replaced.created.end() && was->second == created)
+      std::erase(objects, IndexObject(index));
+  }
+  return objects;
+}
+
+Inventory RestoredInventory(Inventory expected, const Inventory& now,
+                            const ClusterObservation& cluster) {
+  if (expected.documents.empty()) expected = {.at = now.at, .created = now.created};
+  for (const IndexView& index : cluster.indices) {
+    const auto count = now.documents.find(index.name);
+    if (count == now.documents.end() ||
+        (!index.operations && expected.documents.contains(index.name)))
+      continue;
+    uint64_t& restored = expected.documents[index.name];
+    restored = std::max(restored, count->second - std::min(count->second, index.new_operations));
+    if (now.created.contains(index.name))
+      expected.created.emplace(index.name, now.created.at(index.name));
+  }
+  return expected;
+}
+
 std::string DescribeFirstAttempt(const Undo& undo, const std::string& retained) {
   const uint64_t count = undo.documents_of_first_attempt;
   return "a revert returns the data from before rollback " + undo.first_attempt +

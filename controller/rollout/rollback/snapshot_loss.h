@@ -22,6 +22,14 @@ void ExpectIndexesOf(const SnapshotView& snapshot, Inventory* expected);
 // What a restore of the snapshot loses besides the objects that can be named.
 std::string UnnamedLoss(const Inventory& expected, const Inventory& now, bool is_same_cluster);
 
+// For the ending. `replaced` is from just before the rollback's stop, and `now` from its end.
+std::vector<std::string> IndexesNotKept(const Inventory& expected, const Inventory& replaced,
+                                        const Inventory& now);
+// `expected` with the documents that the snapshot has turned out to have. Clients write between the
+// inventory and the snapshot, and since the restore.
+Inventory RestoredInventory(Inventory expected, const Inventory& now,
+                            const ClusterObservation& cluster);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_SNAPSHOT_LOSS_H_

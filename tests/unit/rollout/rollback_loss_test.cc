@@ -206,7 +206,8 @@ TEST(LossTest, WhatClientsChangedBeforeTheStopIsNoLoss) {
   Harness h = Back(undone, *UndoOf(undone));
   h.Ask(Request::kStart);
   h.Run();
-  EXPECT_THAT(h.rollout().outcome, ::testing::Contains("deleted by clients: index logs"));
+  EXPECT_THAT(h.rollout().plan->undo->loss, ::testing::Not(HasSubstr("not kept")));
+  EXPECT_THAT(h.rollout().outcome, ::testing::Contains(HasSubstr("as before: indexes")));
   EXPECT_THAT(h.rollout().outcome,
               ::testing::Each(::testing::Not(::testing::ContainsRegex("not kept|missing"))));
 }
