@@ -41,7 +41,7 @@ class LongHopsTest : public RollTest {
   }
 };
 
-// One command; before the last node of 2.x stops it waits for a person.
+// One command; before the second node of 2.x stops it waits for a person.
 TEST_F(LongHopsTest, FromTwoSeventeenByTwoNineteenToThreeEight) {
   ASSERT_NO_FATAL_FAILURE(Bring("hops", "2.17.1", {"2.19.1", "3.8.0"}));
   Watch();
@@ -54,8 +54,8 @@ TEST_F(LongHopsTest, FromTwoSeventeenByTwoNineteenToThreeEight) {
                     HasSubstr("drover rollout approve"), HasSubstr("drover rollout watch")));
   const json paused = MustLab({"evidence", "compare", name()}).Json();
   EXPECT_TRUE(paused["settings"]["equal"]) << paused["settings"];
-  EXPECT_EQ(CountAt(paused["versions"]["after"], "2.19.1"), 1u) << paused["versions"];
-  EXPECT_EQ(CountAt(paused["versions"]["after"], "3.8.0"), 2u) << paused["versions"];
+  EXPECT_EQ(CountAt(paused["versions"]["after"], "2.19.1"), 2u) << paused["versions"];
+  EXPECT_EQ(CountAt(paused["versions"]["after"], "3.8.0"), 1u) << paused["versions"];
 
   const std::string id = Rollouts()[0]["id"];
   const Outcome approved = Drover({"rollout", "approve", id, "-w"});

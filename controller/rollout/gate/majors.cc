@@ -7,6 +7,7 @@
 #include "controller/rollout/checks/removed_settings.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/majors.h"
+#include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 
 namespace drover::rollout {
@@ -21,8 +22,8 @@ namespace {
 
 // Whether no node of the old major version is left in the cluster once `stopping` have stopped:
 // then none may join any more (OpenSearch, JoinTaskExecutor.ensureMajorVersionBarrier).
-bool IsNoReturn(const Engine& e, const std::vector<int>& stopping,
-                const ClusterObservation& cluster) {
+bool AreLastOldNodes(const Engine& e, const std::vector<int>& stopping,
+                     const ClusterObservation& cluster) {
   const auto to = ParseVersion(e.plan().request.to_version);
   return std::all_of(cluster.nodes.begin(), cluster.nodes.end(), [&](const NodeView& node) {
     const auto version = ParseVersion(node.version);
@@ -32,21 +33,65 @@ bool IsNoReturn(const Engine& e, const std::vector<int>& stopping,
   });
 }
 
+// With those of `more`.
+std::set<std::string> UpgradedNodeIds(const Engine& e, const std::vector<int>& more,
+                                      const ClusterObservation& cluster) {
+  std::set<std::string> ids;
+  for (const NodeView& node : cluster.nodes) {
+    if (ParseVersion(node.version).value_or(Version()).major >=
+        ParseVersion(e.plan().Target())->major)
+      ids.insert(node.id);
+  }
+  for (const int i : more) {
+    if (const NodeView* node = NodeOf(e, i, cluster.nodes)) ids.insert(node->id);
+  }
+  return ids;
+}
+
+std::string PresentRebuildObstacle(const Engine& e, const ClusterObservation& cluster) {
+  return RebuildObstacle(cluster, UpgradedNodeIds(e, {}, cluster), e.plan().from_version);
+}
+
+// Whether a rollback from replicas cannot work once `stopping` are upgraded. Their stop moves each
+// primary to an old node if one has a copy.
+bool EndsFreeRollback(const Engine& e, const std::vector<int>& stopping,
+                      const ClusterObservation& cluster) {
+  const std::set<std::string> upgraded = UpgradedNodeIds(e, stopping, cluster);
+  const auto has_no_old_copy = [&upgraded](const ShardCopies& shard) {
+    return shard.Primary() != nullptr && shard.StartedWithout(upgraded) == 0;
+  };
+  return !OldQuorum(cluster, upgraded) || std::ranges::any_of(CopiesIn(cluster), has_no_old_copy) ||
+         !PresentRebuildObstacle(e, cluster).empty();
+}
+
 bool ReachesNoReturn(const StopGate& gate) {
   const Engine& e = gate.e;
-  return gate.first_pass && !e.r().no_return_announced && !gate.batch.empty() &&
-         CrossesMajor(e.plan()) && IsNoReturn(e, gate.batch, gate.world.cluster);
+  if (!gate.first_pass || e.r().no_return_announced || gate.batch.empty() ||
+      !CrossesMajor(e.plan()))
+    return false;
+  return AreLastOldNodes(e, gate.batch, gate.world.cluster) ||
+         (e.plan().pauses_while_free && EndsFreeRollback(e, gate.batch, gate.world.cluster));
 }
 
 // A person's pause comes first: the question is asked once that is over.
 bool AsksLater(const Engine& e) { return !e.plan().request.accept_no_return && IsPauseDue(e); }
 
-std::string DescribeNoReturn(const Engine& e, const std::vector<int>& stopping) {
+std::string DescribeNoReturn(const StopGate& gate) {
+  const Engine& e = gate.e;
+  const std::vector<int>& stopping = gate.batch;
   const std::string old = std::to_string(ParseVersion(e.plan().from_version)->major) + ".x";
   const std::string backup =
       e.plan().mixed_versions     ? "a backup from before the first node was upgraded"
       : e.plan().snapshot.empty() ? "your own backup " + OwnBackupOf(e.plan())
                                   : "the snapshot " + e.r().SnapshotName();
+  if (e.plan().pauses_while_free) {
+    const std::string obstacle = PresentRebuildObstacle(e, gate.world.cluster);
+    return "the point of no return: " +
+           (obstacle.empty() ? "a rollback loses nothing now; once " + NamesOf(e, stopping) +
+                                   (stopping.size() == 1 ? " is" : " are") + " upgraded, it"
+                             : obstacle + ", so a rollback already") +
+           " needs " + backup + ", and loses the writes since";
+  }
   return "the point of no return: " + NamesOf(e, stopping) + " is the last to run " + old +
          "; once stopped, no node of " + old + " can join, and the only rollback is " + backup +
          ", restored into a new cluster";
@@ -57,13 +102,13 @@ std::string DescribeNoReturn(const Engine& e, const std::vector<int>& stopping) 
 RuleVerdict NoReturnIsAccepted(const StopGate& gate) {
   if (!ReachesNoReturn(gate) || gate.e.plan().request.accept_no_return) return verdict::Pass{};
   if (AsksLater(gate.e)) return verdict::DoFirst{PauseForHolds};
-  return verdict::Pause{DescribeNoReturn(gate.e, gate.batch), PauseCause::kNoReturn};
+  return verdict::Pause{DescribeNoReturn(gate), PauseCause::kNoReturn};
 }
 
 void AnnounceNoReturn(Engine& e, const StopGate& gate) {
   if (!ReachesNoReturn(gate) || AsksLater(e)) return;
   e.r().no_return_announced = true;
-  e.Say("rollout.no_return", DescribeNoReturn(e, gate.batch), kOwnSlot,
+  e.Say("rollout.no_return", DescribeNoReturn(gate), kOwnSlot,
         {{"accepted", e.plan().request.accept_no_return ? "true" : "false"}});
 }
 

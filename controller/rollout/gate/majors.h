@@ -7,7 +7,7 @@
 namespace drover::rollout {
 
 bool CrossesMajor(const Plan& plan);
-// Gate rule: pauses before the last node of the old major version stops, unless that was accepted.
+// Gate rule: pauses before the stop that ends the rollback from replicas, unless that was accepted.
 RuleVerdict NoReturnIsAccepted(const StopGate& gate);
 void AnnounceNoReturn(Engine& e, const StopGate& gate);
 // A refusal that names archived settings: they are taken away before the next try.

@@ -205,10 +205,9 @@ void AddNeeds(const std::string& cluster_name, const ClusterObservation& cluster
     AddSettings(cluster, *to, &hop);
     const std::string old = std::to_string(from->major) + ".x";
     hop.needs.push_back({HopNeedKind::kNoReturn,
-                         "point of no return: when the last node that runs " + old + " stops, no " +
-                             old +
-                             " node can join again, and the only rollback option is to restore a "
-                             "backup into a new cluster",
+                         "point of no return: once the nodes that run " + old +
+                             " lack a quorum or a copy of a shard, a rollback must restore a "
+                             "backup, and loses the writes since",
                          {}});
   }
 }

@@ -187,7 +187,7 @@ struct PlanRequest {
   // Empty: to_version. For a repair, this and `image_pattern` are --to and --image of the upgrade
   // that follows.
   std::string final_version;
-  // Do not pause before the last member of the old major version stops.
+  // A major upgrade does not pause before its point of no return.
   bool accept_no_return = false;
   std::vector<Waiver> waivers = {};
   // Of a rollback: the rollout that is undone, and the tier that is asked for (opensearch.md M4);
@@ -344,6 +344,9 @@ struct Plan {
   Millis min_healthy_time{};
   // Why a rollback from its snapshot would have been refused when the plan was made.
   std::vector<std::string> restore_obstacles = {};
+  // A major upgrade pauses while a rollback from replicas works. Plans of earlier releases pause
+  // before the last old node.
+  bool pauses_while_free = false;
 
   // What has to fit into a maintenance window.
   Millis ExpectedInWindow() const {

@@ -27,14 +27,6 @@ std::string Stranded(const ClusterObservation& cluster, const std::set<std::stri
   return "";
 }
 
-bool OldQuorum(const ClusterObservation& cluster, const std::set<std::string>& upgraded) {
-  const std::vector<std::string>& voters = cluster.last_committed_config;
-  const auto old_voters = std::count_if(voters.begin(), voters.end(), [&](const std::string& id) {
-    return !upgraded.contains(id) && cluster.NodeWithId(id) != nullptr;
-  });
-  return static_cast<size_t>(old_voters) >= voters.size() / 2 + 1;
-}
-
 std::string Names(const Plan& plan, const std::vector<size_t>& members) {
   std::string names;
   for (const size_t i : members) names += (names.empty() ? "" : ", ") + plan.members[i].name;
@@ -220,6 +212,14 @@ std::string NewerIndex(const ClusterObservation& cluster, const std::string& fro
     if (old && created && *created > *old) return index.name;
   }
   return "";
+}
+
+bool OldQuorum(const ClusterObservation& cluster, const std::set<std::string>& upgraded) {
+  const std::vector<std::string>& voters = cluster.last_committed_config;
+  const auto old_voters = std::count_if(voters.begin(), voters.end(), [&](const std::string& id) {
+    return !upgraded.contains(id) && cluster.NodeWithId(id) != nullptr;
+  });
+  return static_cast<size_t>(old_voters) >= voters.size() / 2 + 1;
 }
 
 std::string RebuildObstacle(const ClusterObservation& cluster,

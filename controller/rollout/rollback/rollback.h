@@ -39,6 +39,9 @@ WayBack FindWayBack(const Rollout& rollout, const ClusterObservation* cluster, i
 // which one takes the place of the other. Empty where it changes no image or is a rollback itself.
 std::vector<std::string> WaysBackAhead(const Plan& plan);
 
+// Whether the voters outside `upgraded` can elect a cluster manager.
+bool OldQuorum(const ClusterObservation& cluster, const std::set<std::string>& upgraded);
+
 // Why the members with these node ids could not be rebuilt from the others without a loss; empty
 // where they could.
 std::string RebuildObstacle(const ClusterObservation& cluster,

@@ -97,7 +97,8 @@ DROVER_STORED(rollout::Plan, id, request, spec, from_version, members, companion
               observed_nodes, documents, expected, expected_from, created_at, created_by,
               fingerprint, adopted, downtime_of, downtime, homeless, hops, undo, managers_answer,
               slowed_by, mixed_versions, snapshot_cost, preparation, observed_shards,
-              returns_to_service, stored_indexes, last_upgrade, min_healthy_time, restore_obstacles)
+              returns_to_service, stored_indexes, last_upgrade, min_healthy_time, restore_obstacles,
+              pauses_while_free)
 DROVER_STORED(rollout::SnapshotCost, total_bytes, copy_bytes, expected, basis)
 DROVER_STORED(rollout::HomelessReplicas, index, shard, replicas)
 

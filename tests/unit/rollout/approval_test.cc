@@ -217,10 +217,9 @@ TEST(ApprovalFromOutside, NorByAPointOfNoReturnWhichIsAskedForAfterIt) {
   Harness h(testing::MajorPlan(false), testing::OldMajorWorld());
   bool asked = false;
   h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
-    const bool last = h.state("os-2").step == MemberStep::kDone &&
-                      h.state("os-3").step == MemberStep::kDone &&
-                      h.state("os-1").step == MemberStep::kPending;
-    if (!asked && last && std::holds_alternative<ObserveWorld>(action.action)) {
+    const bool is_due =
+        h.state("os-2").step == MemberStep::kDone && h.state("os-3").step == MemberStep::kPending;
+    if (!asked && is_due && std::holds_alternative<ObserveWorld>(action.action)) {
       asked = true;
       h.Ask(Request::kPause);
     }

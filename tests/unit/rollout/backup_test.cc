@@ -235,7 +235,7 @@ TEST(BackupTest, APointOfNoReturnNamesTheOwnBackup) {
   h.Ask(Request::kStart);
   h.Run();
   ASSERT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("is your own backup 'restic 2026-12-17 on nas1'"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("needs your own backup 'restic 2026-12-17 on nas1'"));
 }
 
 TEST(BackupTest, WithoutARepositoryThereIsNothingToAdopt) {

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/rollout/rollback/rollback.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/matchers.h"
 
@@ -18,7 +19,12 @@ using ::testing::Not;
 constexpr char kArchived[] = "archived.plugins.index_state_management.metadata_service.enabled";
 
 Harness Major(bool accept_no_return) {
-  return Harness(testing::MajorPlan(accept_no_return), testing::OldMajorWorld());
+  World world = testing::OldMajorWorld();
+  // As after the stop of os-2, which the harness does not model.
+  for (ShardView& copy : world.cluster.shards) {
+    if (copy.shard == 1) copy.primary = !copy.primary;
+  }
+  return Harness(testing::MajorPlan(accept_no_return), world);
 }
 
 std::vector<std::string> Said(const Harness& h, const std::string& kind) {
@@ -29,8 +35,29 @@ std::vector<std::string> Said(const Harness& h, const std::string& kind) {
   return texts;
 }
 
-TEST(NoReturnTest, PausesBeforeTheLastOldNodeStops) {
+TEST(NoReturnTest, PausesWhileARollbackFromReplicasWorks) {
   Harness h = Major(false);
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("a rollback loses nothing now; once os-3 is upgraded"));
+  EXPECT_EQ(h.Count("StopService os-2"), 1);
+  EXPECT_EQ(h.Count("StopService os-3"), 0);
+  const World now = h.Now();
+  EXPECT_EQ(FindWayBack(h.rollout(), &now.cluster).tier, 1);
+}
+
+TEST(NoReturnTest, ThePauseSaysIfAPrimaryOnTheUpgradedNodeHasEndedTheFreeRollback) {
+  Harness h(testing::MajorPlan(false), testing::OldMajorWorld());
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_THAT(h.rollout().reason, HasSubstr("on a new node, so a rollback already needs"));
+}
+
+TEST(NoReturnTest, APlanOfAnEarlierReleasePausesBeforeTheLastOldNodeStops) {
+  Plan plan = testing::MajorPlan(false);
+  plan.pauses_while_free = false;
+  Harness h(plan, testing::OldMajorWorld());
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
@@ -70,7 +97,7 @@ TEST(NoReturnTest, AcceptedInThePlanItIsOnlyAnnounced) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
-  EXPECT_THAT(Said(h, "rollout.no_return"), ElementsAre(HasSubstr("os-1 is the last")));
+  EXPECT_THAT(Said(h, "rollout.no_return"), ElementsAre(HasSubstr("once os-3 is upgraded")));
 }
 
 TEST(NoReturnTest, AMinorUpgradeHasNone) {

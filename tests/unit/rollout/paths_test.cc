@@ -150,7 +150,7 @@ TEST(NeedsTest, EachHopSaysWhatItNeeds) {
   ASSERT_EQ(hops.size(), 2U);
   ASSERT_EQ(hops[0].needs.size(), 1U);
   EXPECT_EQ(hops[0].needs[0].kind, HopNeedKind::kNoReturn);
-  EXPECT_THAT(hops[0].needs[0].text, HasSubstr("the last node that runs 1.x"));
+  EXPECT_THAT(hops[0].needs[0].text, HasSubstr("the nodes that run 1.x"));
   ASSERT_EQ(hops[1].needs.size(), 3U);
   EXPECT_THAT(hops[1].needs[0].names, ElementsAre("logs", ".hidden", "archive"));
   EXPECT_THAT(hops[1].needs[0].text,
