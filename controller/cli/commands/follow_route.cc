@@ -27,7 +27,10 @@ class RouteFollower {
 
   Exit Run() {
     const Exit exit = TakeSteps();
-    if (exit != Exit::kRefused || !has_changed_) return exit;
+    // A rollback that has no plan exits with 1, which would say that nothing was changed.
+    const bool has_no_plan = exit == Exit::kError && IsRollback() &&
+                             route_.step() == v1::ROUTE_STEP_PLAN && !route_.has_rollout();
+    if ((exit != Exit::kRefused && !has_no_plan) || !has_changed_) return exit;
     session_.Say("Only the last step was refused. What Drover did before it remains.", Tone::kWarn);
     return Exit::kPartlyUpgraded;
   }

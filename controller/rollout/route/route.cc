@@ -62,9 +62,21 @@ class Router {
     // Its abort starts the nodes that it has stopped.
     if (open_ != nullptr && open_ == s_.upgrade) return {.is_preliminary = !down.empty()};
     if (s_.upgrade == nullptr && WasUpgradedByHand()) return PlanRollback();
-    if (!down.empty()) return StartFirst(down, /*may_replace=*/false);
+    const bool has_no_upgrade = s_.upgrade == nullptr && s_.history->LastUpgrade() == nullptr;
+    if (!down.empty()) {
+      Route route = StartFirst(down, /*may_replace=*/false);
+      if (has_no_upgrade) {
+        route.text = "Drover cannot roll back: it has not upgraded " + s_.cluster +
+                     ", so it has no backup of an older version. It can only start the version "
+                     "that wrote the data. " +
+                     route.text;
+      }
+      return route;
+    }
     if (open_ != nullptr && open_->plan->undo) return Abort();
     if (const auto gone = HostsGone()) return *gone;
+    // The plan then fails, so the command does not exit with 0.
+    if (has_no_upgrade && s_.EndedAttempt() == nullptr) return {};
     return {.step = RouteStep::kNone, .text = DescribeNothingToRollBack(s_)};
   }
 
