@@ -162,6 +162,7 @@ drover_room(drover_rollout
     wait.cc
     waits.cc
     rollback/snapshot_loss.cc
+    rollback/left_to_owner.cc
     rollback/lost_writes.cc
     rollback/upgrade_history.cc
     rolling/skipping.cc

@@ -25,23 +25,12 @@ std::string ImageAfter(const CheckInput& in, const Application& application) {
   return application.image;
 }
 
-std::vector<Problem> MustFollow(const CheckInput& in,
-                                const std::vector<Application>& applications) {
+std::vector<Problem> FollowersOf(const CheckInput& in,
+                                 const std::vector<Application>& applications) {
   const auto node =
       std::ranges::find_if(in.matches, [](const Match& m) { return m.service != nullptr; });
   if (node == in.matches.end()) return {};
-  const std::string image = WantedImage(in.request, node->service->image);
-  const std::string tag = ParseImage(image).tag;
-  std::vector<Problem> problems;
-  for (const Application& application : applications) {
-    const std::string has = ParseImage(application.image).tag;
-    if (!SharesTagWith(application, image) || has == tag) continue;
-    problems.push_back({application.service + " stays at " + has + " and must follow to " + tag,
-                        "Wazuh requires one version of indexer, manager and dashboard: right after "
-                        "this rollout, set their tags to " +
-                            tag + " and recreate them, as Wazuh's upgrade guide describes"});
-  }
-  return problems;
+  return MustFollow(applications, WantedImage(in.request, node->service->image));
 }
 
 Finding RunP50(const CheckInput& in) {
@@ -83,7 +72,7 @@ Finding RunP50(const CheckInput& in) {
   }
   // An upgrade that has begun must be able to finish.
   if (!limits.empty()) return in.request.adopt ? WarnOf(limits) : BlockOf(limits);
-  for (Problem& follower : MustFollow(in, applications)) warnings.push_back(std::move(follower));
+  for (Problem& follower : FollowersOf(in, applications)) warnings.push_back(std::move(follower));
   if (to->major <= from->major)
     return warnings.empty() ? Pass("no known limit of an application is crossed")
                             : WarnOf(warnings);

@@ -29,6 +29,7 @@
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
+#include "controller/rollout/rollback/left_to_owner.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
@@ -344,6 +345,7 @@ void ReportComparison(Engine& e, const World& world) {
     e.r().outcome.push_back(Routine(e, "backup: " + DescribeBackup(e.plan())));
   }
   ReportStack(e, world);
+  ReportLeftToOwner(e, world);
   ReportEmptiedCluster(e, world);
   ReportHealth(e, world);
 }

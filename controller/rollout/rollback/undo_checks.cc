@@ -16,6 +16,7 @@
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/snapshots/restore_obstacles.h"
+#include "controller/rollout/rollback/left_to_owner.h"
 #include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -330,6 +331,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   if (plan.request.from_files) results.push_back(CheckRevertedFiles(plan, world));
   results.push_back(Result("B9", "Node membership", NodesMatchTheCluster(plan, world)));
   results.push_back(CheckFilesAndSpace(plan, world));
+  if (const auto left = CheckLeftToOwner(plan, world)) results.push_back(*left);
   if (IsOwnFault(world.cluster_fault)) RefuseWithoutAccess(world, &results);
   return results;
 }

@@ -201,14 +201,17 @@ void AddCompanions(const Rollout& undone, const World& world, Plan* plan) {
     const std::string before = ImageBefore(was, *undone.plan, world);
     const bool from_files = plan->request.from_files;
     if (service == nullptr) continue;
-    const bool old_container = !service->container || HasOldImage(was, *service->container);
+    const bool old_container = !service->container || HasOldImage(was, *service->container) ||
+                               (!from_files && service->container->image == before);
+    const bool old_file = from_files || service->image == before;
     // Whatever its version, Dashboards would write to the emptied cluster.
     const bool must_stop = plan->request.tier == 3 && service->container &&
                            service->container->state == "running" &&
                            (service->container->dashboards || IsDashboards(was.to_image));
-    if (!must_stop && (from_files ? old_container : service->image == before)) continue;
+    if (!must_stop && old_container && old_file) continue;
     PlannedMember companion = was;
-    companion.from_image = service->image;
+    // A revert returns to this one.
+    companion.from_image = old_file && !old_container ? service->container->image : service->image;
     companion.image_id = service->container ? service->container->image_id : "";
     companion.to_image = before;
     companion.restores_image = RetainedBy(*undone.plan, was);

@@ -10,7 +10,7 @@ drover_test(drover_rollout_test unit
     dead_ends_test.cc drain_test.cc inventory_test.cc leaving_test.cc majors_test.cc match_test.cc recheck_test.cc
     opening_test.cc own_repository_test.cc paths_test.cc plan_test.cc refill_test.cc recovering_test.cc rehearsal_test.cc renamed_test.cc
     restorable_test.cc
-    repository_setup_test.cc restart_test.cc restore_test.cc rollback_loss_test.cc rollback_test.cc said_test.cc services_test.cc
+    repository_setup_test.cc restart_test.cc restore_test.cc rollback_loss_test.cc left_to_owner_test.cc rollback_test.cc said_test.cc services_test.cc
     sharing_test.cc silence_test.cc stale_test.cc state_samples.cc state_samples_kinds.cc state_samples_undo.cc
     state_table.cc state_table_test.cc step_test.cc telling_test.cc undo_basis_test.cc version_test.cc voting_test.cc waits_test.cc
     evidence_test.cc interrupting_test.cc membership_test.cc node_state_test.cc

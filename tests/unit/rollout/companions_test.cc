@@ -421,5 +421,25 @@ TEST(CompanionsTest, ARollbackFromTheSnapshotAlsoStopsOneThatWasNotUpgraded) {
   EXPECT_EQ(plan->companions.front().name, "dash@h1");
 }
 
+TEST(CompanionsTest, ARollbackAndItsRevertGoByTheContainerIfTheFileIsBackAlready) {
+  Harness undone = Cluster();
+  undone.Ask(Request::kStart);
+  undone.Run();
+  World world = testing::Told(undone.Now());
+  const std::string newer = std::string(kDashboards) + ":" + kNew;
+  for (const char* host : {"h1", "h2"}) {
+    ServiceView& dash = world.projects.at({host, "ui"}).services.front();
+    dash.image = std::string(kDashboards) + ":" + kOld;
+    dash.container->image = newer;
+    dash.container->state = "restarting";
+  }
+  const auto request = UndoRequest(undone.rollout(), 3, world);
+  ASSERT_TRUE(request.ok()) << request.status();
+  const auto plan = MakeUndoPlan(PlanId("b0b0b0b0"), *request, undone.rollout(), Spec(), world, {});
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  ASSERT_EQ(plan->companions.size(), 2U);
+  EXPECT_EQ(plan->companions.front().from_image, newer);
+}
+
 }  // namespace
 }  // namespace drover::rollout

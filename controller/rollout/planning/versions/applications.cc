@@ -133,6 +133,21 @@ bool SharesTagWith(const Application& application, const std::string& node_image
           IsImageOf(application.image, "wazuh-dashboard"));
 }
 
+std::vector<Problem> MustFollow(const std::vector<Application>& applications,
+                                const std::string& node_image) {
+  const std::string tag = ParseImage(node_image).tag;
+  std::vector<Problem> problems;
+  for (const Application& application : applications) {
+    const std::string has = ParseImage(application.image).tag;
+    if (!SharesTagWith(application, node_image) || has == tag) continue;
+    problems.push_back({application.service + " stays at " + has + " and must follow to " + tag,
+                        "Wazuh requires one version of indexer, manager and dashboard: right after "
+                        "this rollout, set their tags to " +
+                            tag + " and recreate them, as Wazuh's upgrade guide describes"});
+  }
+  return problems;
+}
+
 // wazuh/wazuh-indexer#1545.
 bool NeedsNewInstallation(const std::string& from_image, const std::string& to_image) {
   const auto from = ReleasesOfTag(ParseImage(from_image).tag);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "controller/model/version.h"
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/plan.h"
 
 namespace drover::rollout {
@@ -31,6 +32,9 @@ ApplicationLimit LimitOf(const Application& application, const Version& from, co
 
 // Whether its vendor requires the tag of `node_image` for it, as for Wazuh's manager and dashboard.
 bool SharesTagWith(const Application& application, const std::string& node_image);
+// Those of them that have another tag.
+std::vector<Problem> MustFollow(const std::vector<Application>& applications,
+                                const std::string& node_image);
 
 // Whether a node would go from Wazuh 4 to 5.
 bool NeedsNewInstallation(const std::string& from_image, const std::string& to_image);

@@ -53,17 +53,25 @@ bool IsOfficialDashboards(const std::string& image) {
   return ParseImage(image).repository.ends_with("opensearch-dashboards");
 }
 
+// Its image, with the version that it runs as the tag. Empty if that may be the version of `nodes`.
+std::string ImageOfOtherVersion(const RunningDashboards& dashboards, const Version& nodes) {
+  const ContainerView& container = *dashboards.service->container;
+  std::string image = container.image;
+  // A tag such as 2 or latest does not say which version it is.
+  if (const auto& run = container.dashboards;
+      run && !run->version.empty() && !ParseVersionTag(image))
+    image = WithTag(image, run->version);
+  const bool is_known = dashboards.is_companion ? IsDashboards(image) : IsOfficialDashboards(image);
+  return is_known && OtherVersionInTag(image, nodes) ? image : "";
+}
+
 void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashboards& dashboards,
                  std::vector<DashboardsMismatch>* found) {
   const auto& [service, view, is_companion] = dashboards;
   const Version nodes = *LowestVersion(world.cluster);
-  std::string image = view->container->image;
-  // A tag such as 2 or latest does not say which version it is.
-  if (const auto& run = view->container->dashboards;
-      run && !run->version.empty() && !ParseVersionTag(image))
-    image = WithTag(image, run->version);
+  const std::string image = ImageOfOtherVersion(dashboards, nodes);
   const std::optional<Version> runs = OtherVersionInTag(image, nodes);
-  if (!runs || !(is_companion ? IsDashboards(image) : IsOfficialDashboards(image))) return;
+  if (!runs) return;
   DashboardsMismatch& mismatch = found->emplace_back();
   mismatch.only_patch = runs->major == nodes.major && runs->minor == nodes.minor;
   mismatch.text = service.service + "@" + service.host + " runs Dashboards " +
@@ -175,6 +183,17 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
     faults.push_back(std::move(fault));
   }
   return faults;
+}
+
+std::vector<Application> IncompatibleDashboards(const ClusterSpec& spec, const World& world,
+                                                const Version& nodes) {
+  std::vector<Application> found;
+  for (const RunningDashboards& one : DashboardsOf(spec, world)) {
+    const std::string image = ImageOfOtherVersion(one, nodes);
+    if (const auto runs = OtherVersionInTag(image, nodes); runs && !IsSameMinor(*runs, nodes))
+      found.push_back({one.place.host, one.place.project, one.place.service, image});
+  }
+  return found;
 }
 
 std::vector<DashboardsMismatch> FindDashboardsMismatches(const ClusterSpec& spec,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/planning/versions/applications.h"
 
 namespace drover::rollout {
 
@@ -21,6 +22,10 @@ struct DashboardsMismatch {
 // the hosts' last reports. Empty unless all nodes run one version.
 std::vector<DashboardsMismatch> FindDashboardsMismatches(const ClusterSpec& spec,
                                                          const World& world);
+
+// Of the same services, those whose containers would not work with nodes of that version.
+std::vector<Application> IncompatibleDashboards(const ClusterSpec& spec, const World& world,
+                                                const Version& nodes);
 
 struct DashboardsFault {
   std::string place;  // HOST/PROJECT/SERVICE
