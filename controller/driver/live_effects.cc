@@ -287,7 +287,9 @@ struct LiveEffects::Performer {
         });
   }
   void operator()(const rollout::PutSettings& put) {
-    Call([put](opensearch::ClusterApi& api) { return api.PutSettings(put.persistent, {}); });
+    Call([kinds = rollout::ByKind(put.persistent)](opensearch::ClusterApi& api) {
+      return api.PutSettings(kinds.persistent, kinds.transient);
+    });
   }
   void operator()(const rollout::ClearArchived&) {
     CallForNames([](opensearch::ClusterApi& api) { return api.ClearArchivedSettings(); });

@@ -87,8 +87,8 @@ struct DeleteSnapshot {  // → CallEnded, with a sentence in `names` where some
   bool with_repository = false;
   bool operator==(const DeleteSnapshot&) const = default;
 };
-struct PutSettings {  // → CallEnded
-  Settings persistent;
+struct PutSettings {    // → CallEnded
+  Settings persistent;  // also those of a write hold, which are transient
   bool operator==(const PutSettings&) const = default;
 };
 // Takes away the settings that a newer version has archived: while there is one, every change of

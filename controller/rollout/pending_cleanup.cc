@@ -3,7 +3,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/rollout/planning/snapshots/write_hold.h"
+
 namespace drover::rollout {
+
+SettingsByKind ByKind(const Settings& settings) {
+  SettingsByKind kinds;
+  for (const auto& setting : settings)
+    (IsWriteHoldSetting(setting.first) ? kinds.transient : kinds.persistent).insert(setting);
+  return kinds;
+}
+
+std::optional<std::string> ValueOf(const ClusterObservation& cluster, const std::string& name) {
+  const auto& settings =
+      IsWriteHoldSetting(name) ? cluster.transient_settings : cluster.persistent_settings;
+  const auto found = settings.find(name);
+  return found == settings.end() ? std::nullopt : std::optional(found->second);
+}
 
 const RecordedSetting* PendingCleanup::Find(const std::string& name) const {
   const auto found = std::ranges::find(settings_, name, &RecordedSetting::name);

@@ -35,6 +35,14 @@ struct VotingExclusion {
   bool operator==(const VotingExclusion&) const = default;
 };
 
+// The persistent and the transient ones of the settings that a rollout changes.
+struct SettingsByKind {
+  Settings persistent, transient;
+};
+SettingsByKind ByKind(const Settings& settings);
+// The value that the cluster has for one of them.
+std::optional<std::string> ValueOf(const ClusterObservation& cluster, const std::string& name);
+
 class PendingCleanup {
  public:
   const std::vector<RecordedSetting>& settings() const { return settings_; }

@@ -2,6 +2,7 @@
 // back.
 #include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 #include "controller/rollout/rolling/new_shards.h"
 
 namespace drover::rollout {
@@ -10,12 +11,6 @@ namespace {
 // The cluster manager gives up an update that it could not begin for this long
 // (cluster_manager_timeout). Before that an agent may hold the request (tunnel::kMaxChunkAge).
 constexpr Millis kPutLands = Millis(30'000) + Millis(10'000);
-
-std::optional<std::string> ValueOf(const ClusterObservation& cluster, const std::string& name) {
-  const auto it = cluster.persistent_settings.find(name);
-  if (it == cluster.persistent_settings.end()) return std::nullopt;
-  return it->second;
-}
 
 }  // namespace
 
@@ -31,6 +26,7 @@ void PutRecorded(Engine& e, const std::string& step, const Settings& wanted) {
 
 std::string RollingValue(const Engine& e, const std::string& name) {
   if (name == kAllocation) return "primaries";
+  if (IsWriteHoldSetting(name)) return WriteHoldValue(name);
   return name == kRebalance ? "none" : std::to_string(e.rules().recovery_concurrency);
 }
 

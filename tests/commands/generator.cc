@@ -43,6 +43,7 @@ class Generator {
     if (sequence_.seed % 2 == 1)
       sequence_.goal = OneOf({"upgrade", "upgrade", "patch", "rollback", "rollback"});
     AddRareSteps();
+    if (sequence_.seed % 3 == 0) sequence_.steps.insert(sequence_.steps.begin(), {"race logs"});
     return std::move(sequence_);
   }
 

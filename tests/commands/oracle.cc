@@ -55,6 +55,8 @@ void Oracle::OnWritten(Document document) {
   if (drover_.IsOpen(lossy_rollout_)) given_up_.insert(document);
 }
 
+void Oracle::OnWrittenToNewCluster(Document document) { acknowledged_[document] = Now(); }
+
 void Oracle::OnDeleted(const std::vector<Document>& documents) {
   given_up_.insert(documents.begin(), documents.end());
 }

@@ -29,6 +29,8 @@ class Oracle {
   [[nodiscard]] const RuleCounts& applied() const { return applied_; }
 
   void OnWritten(Document document);
+  // The rollback that has emptied the cluster must keep it.
+  void OnWrittenToNewCluster(Document document);
   void OnDeleted(const std::vector<Document>& documents);
   void BeforeCommand();
   // Returns whether the command has reported a success.

@@ -172,8 +172,7 @@ class Player {
       site_.is_repository_readable = verb == "unlock";
     } else if (verb == "race" && words.size() == 2) {
       site_.busy_index = words[1];
-    } else if (line == "end race") {
-      site_.cluster.DeleteIndex(std::exchange(site_.busy_index, ""));
+      site_.on_shipped = [this](simulation::Document id) { oracle_.OnWrittenToNewCluster(id); };
     } else if (verb == "wait") {
       if (words.size() > 1) owner_.drover.Pass(std::chrono::seconds(Number(words, 1)));
       owner_.drover.PassWhileWorking(10min);

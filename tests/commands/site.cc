@@ -54,6 +54,11 @@ std::optional<Document> Site::Write(const std::string& index) {
   return RefusesWrites() ? std::nullopt : cluster.Write(index);
 }
 
+void Site::Ship() {
+  if (busy_index.empty()) return;
+  if (const auto document = Write(busy_index)) on_shipped(*document);
+}
+
 void Fleet::SetRegistry(bool answers) {
   registry_answers = answers;
   for (Site& site : sites) {

@@ -43,6 +43,8 @@ class Site {
   // Whether the node runs and is in the cluster, and the cluster has a cluster manager.
   [[nodiscard]] bool Serves(const SimHost& host) const;
   std::optional<Document> Write(const std::string& index);
+  // One write of the client of `busy_index`, which sends a refused one again later.
+  void Ship();
 
   const std::string name;
   rollout::ClusterSpec spec;  // its cluster file
@@ -55,7 +57,8 @@ class Site {
   int other_files = 2;  // on each disk
   bool can_return = true, has_old_agent = false;
   bool is_repository_readable = true;
-  std::string busy_index;  // a client writes to it as soon as a new cluster has a repository
+  std::string busy_index;  // a client writes to it before each step that fills a new cluster
+  std::function<void(Document)> on_shipped;
   // By host, the start time of a container that was removed. The next start is of a new one.
   std::map<std::string, Time> removed_containers;
   Time recovers_at{};  // until then it answers without its indexes

@@ -161,8 +161,13 @@ class SiteCluster final : public opensearch::ClusterApi {
   }
 
   Status PutSettings(const opensearch::SettingChanges& persistent,
-                     const opensearch::SettingChanges& /*transient*/) override {
-    return Change([&] { cluster_.Put(persistent); });
+                     const opensearch::SettingChanges& transient) override {
+    return Change([&] {
+      // The client's first write comes just before the hold.
+      if (!transient.empty() && cluster_.Indexes().empty()) site_.Ship();
+      cluster_.Put(persistent);
+      cluster_.Put(transient);
+    });
   }
   StatusOr<Names> ClearArchivedSettings() override {
     return Call([this]() -> StatusOr<Names> {
@@ -221,10 +226,7 @@ class SiteCluster final : public opensearch::ClusterApi {
     });
   }
   Status RegisterRepository(const rollout::RepositorySpec& spec) override {
-    return Change([&] {
-      cluster_.repositories[spec.repository] = spec;
-      if (!site_.busy_index.empty() && cluster_.Indexes().empty()) site_.Write(site_.busy_index);
-    });
+    return Change([&] { cluster_.repositories[spec.repository] = spec; });
   }
   Status ProbeRepository(const rollout::RepositorySpec& /*stored*/,
                          const std::string& snapshot) override {
@@ -287,6 +289,7 @@ class SiteCluster final : public opensearch::ClusterApi {
     if (sample || !plan.prefix.empty()) return NotModeled();
     return Call([&] {
       DROVER_RETURN_IF_ERROR(ValidateRestore(plan));
+      site_.Ship();
       Names names;
       for (const rollout::RestoredIndex& index : plan.indices) {
         if (cluster_.Indexes().contains(index.name))
@@ -295,6 +298,18 @@ class SiteCluster final : public opensearch::ClusterApi {
       }
       cluster_.RestoreIndices(plan.snapshot, names, plan.global_state, /*rest=*/false);
       return OkStatus();
+    });
+  }
+  Status SaveWrites(const std::string& snapshot, const Names& indexes) override {
+    return Change([&] {
+      for (const std::string& index : indexes)
+        cluster_.SaveWrites(index, rollout::SavedWritesIndex(snapshot));
+    });
+  }
+  StatusOr<Names> WriteSavedWrites(const std::string& snapshot) override {
+    return Call([&]() -> StatusOr<Names> {
+      if (cluster_.WriteSavedWrites(rollout::SavedWritesIndex(snapshot))) return Names();
+      return Unavailable("unavailable_shards_exception");
     });
   }
   StatusOr<opensearch::RestoreProgress> LookAtRestore(const Names& /*indexes*/) override {

@@ -67,20 +67,21 @@ class Clients:
                 thread.join()
 
 
+def add_admin_certificate(case):
+    file, tls = settings.CLUSTERS / f"{NAME}.yaml", secured.folder(NAME)
+    admin = f"client_certificate: {tls}/admin.pem, client_key: {tls}/admin-key.pem, "
+    write_file(file, file.read_text().replace("tls: {", "tls: {" + admin))
+    case.drover("cluster", "apply", str(file))
+
+
 class LongTest(HealthCase):
     def ids_in(self, stream):
         self.spec.client.call("POST", f"/{stream}/_refresh")
         return {hit["_id"] for hit in self.spec.client.call("GET", f"/{stream}/_search?size=10000")["hits"]["hits"]}
 
-    def add_admin_certificate(self):
-        file, tls = settings.CLUSTERS / f"{NAME}.yaml", secured.folder(NAME)
-        admin = f"client_certificate: {tls}/admin.pem, client_key: {tls}/admin-key.pem, "
-        write_file(file, file.read_text().replace("tls: {", "tls: {" + admin))
-        self.drover("cluster", "apply", str(file))
-
     def upgrade_and_roll_back(self):
         self.start(repository=secured.REPOSITORY, version=SECURED_OLD, rules=QUICK)
-        self.add_admin_certificate()
+        add_admin_certificate(self)
         load.start(NAME, 10, None)
         with Clients(self.spec.client).running() as clients:
             wait_until("the first rollovers", lambda: all(clients.written.values()), 60)

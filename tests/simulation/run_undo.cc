@@ -57,6 +57,16 @@ void Simulation::PlanUndo() {
   if (!plan.ok()) return promises_.Violated("no plan back: " + plan.status().ToString());
   promises_.OnUndo(scenario_.undo, kOldVersion);
   ContinueWith(*plan);
+  if (scenario_.undo == 3 && !scenario_.revert && scenario_.seed % 3 == 0)
+    ShipperWrites(cluster_.uuid());
+}
+
+// It sends a refused write again.
+void Simulation::ShipperWrites(const std::string& replaced_uuid) {
+  if (Ended()) return;
+  schedule_.After(Millis(150), [this, replaced_uuid] { ShipperWrites(replaced_uuid); });
+  if (cluster_.uuid() == replaced_uuid) return;
+  if (const auto document = cluster_.Write()) shipped_.push_back(*document);
 }
 
 void Simulation::PlanRevert(const rollout::Rollout& upgrade) {
@@ -100,6 +110,11 @@ void Simulation::CheckUndo() {
                        Active().rollout().reason);
   }
   if (!cluster_.Whole()) promises_.Violated("undisturbed, rolled back and not green");
+  const std::vector<Document> present = cluster_.Documents()["logs"];
+  for (const Document document : shipped_) {
+    if (std::ranges::count(present, document) != 1)
+      promises_.Violated("undisturbed, and a write to the new cluster was not kept once");
+  }
   if (resumes_ > 0) promises_.Violated("undisturbed and paused");
   size_t changed = 0;
   bool edited = false;

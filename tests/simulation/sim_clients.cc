@@ -36,20 +36,56 @@ void SimCluster::DeleteIndex(const std::string& name) {
   Changed();
 }
 
-std::optional<Document> SimCluster::Write(const std::string& index) {
-  if (!HasManager()) return std::nullopt;
-  if (std::ranges::count(shards_, index, &Shard::index) == 0) CreateIndex(index, 1);
+SimCluster::Shard* SimCluster::ShardFor(const std::string& index, Document id) {
   const auto count = static_cast<uint64_t>(std::ranges::count(shards_, index, &Shard::index));
-  const Document id = ++last_document_;
   Shard& shard = std::ranges::find(shards_, index, &Shard::index)[static_cast<int>(id % count)];
   // A write waits for the primary of a new index.
   if (Copy& first = shard.copies.front(); shard.is_new && first.recovery != 0)
     FinishRecovery(shard, first);
-  if (!HasStartedPrimary(shard)) return std::nullopt;
-  shard.documents.push_back(id);
-  ++shard.new_writes;
+  return HasStartedPrimary(shard) ? &shard : nullptr;
+}
+
+std::optional<Document> SimCluster::Write(const std::string& index) {
+  if (!HasManager()) return std::nullopt;
+  if (!Indexes().contains(index)) {
+    if (settings.contains(rollout::kCreateIndexThrottle)) return std::nullopt;
+    CreateIndex(index, 1);
+  }
+  const Document id = ++last_document_;
+  Shard* shard = ShardFor(index, id);
+  if (shard == nullptr) return std::nullopt;
+  shard->documents.push_back(id);
+  ++shard->new_writes;
   ++operations_;
   return id;
+}
+
+void SimCluster::SaveWrites(const std::string& index, const std::string& saved) {
+  if (!Indexes().contains(saved)) CreateIndex(saved, nodes_.size() > 1 ? 1 : 0);
+  Shard& target = *std::ranges::find(shards_, saved, &Shard::index);
+  for (const Shard& shard : shards_) {
+    if (shard.index != index) continue;
+    for (const Document id : shard.documents) {
+      target.documents.push_back(id);
+      target.saved_from[id] = index;
+    }
+  }
+  DeleteIndex(index);
+}
+
+std::optional<size_t> SimCluster::WriteSavedWrites(const std::string& saved) {
+  if (!Indexes().contains(saved)) return 0;
+  const auto documents = std::ranges::find(shards_, saved, &Shard::index)->saved_from;
+  for (const auto& [id, index] : documents) {
+    if (!Indexes().contains(index)) CreateIndex(index, 1);
+    Shard* shard = ShardFor(index, id);
+    if (shard == nullptr) return std::nullopt;
+    if (std::ranges::count(shard->documents, id) > 0) continue;
+    shard->documents.push_back(id);
+    ++shard->new_writes;
+  }
+  DeleteIndex(saved);
+  return documents.size();
 }
 
 void SimCluster::PlaceNewPrimary(Shard& shard) {

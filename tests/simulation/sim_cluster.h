@@ -15,6 +15,7 @@
 #include "controller/model/cluster_spec.h"
 #include "controller/model/observation.h"
 #include "controller/rollout/action.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 #include "tests/simulation/random.h"
 #include "tests/simulation/schedule.h"
 
@@ -70,6 +71,10 @@ class SimCluster {
   void DeleteIndex(const std::string& name);
   // No value if the write is refused. It creates the index, as action.auto_create_index does.
   std::optional<Document> Write(const std::string& index = "logs");
+  // Takes an index out of the way of a restore, and writes its documents again afterwards.
+  void SaveWrites(const std::string& index, const std::string& saved);
+  // No value while an index takes no writes.
+  std::optional<size_t> WriteSavedWrites(const std::string& saved);
   // A reindex or a snapshot of theirs, which a stop would interrupt.
   struct Work {
     Time since;
@@ -168,7 +173,7 @@ class SimCluster {
   // How the next snapshot ends; empty: as it should.
   std::string next_snapshot_state;
 
-  std::map<std::string, std::string> settings;  // persistent, flat
+  std::map<std::string, std::string> settings;  // flat; those of a write hold are transient
   std::set<std::string> exclusions;             // from voting, by node name
   // While there are some, no change of settings is taken.
   std::set<std::string> archived;
@@ -202,7 +207,8 @@ class SimCluster {
     std::string uuid, created_version = "2.17.1";  // of its index
     Time created_at{};
     std::vector<Document> documents;
-    uint64_t new_writes = 0;  // since its primary started
+    std::map<Document, std::string> saved_from;  // in the index of saved writes
+    uint64_t new_writes = 0;                     // since its primary started
     std::string Name() const { return index + "/" + std::to_string(number); }
   };
   // What the nodes persist.
@@ -233,6 +239,8 @@ class SimCluster {
   void Reroute();
   void StartPrimary(Shard& shard);
   void RecoverFromSnapshot(Shard& shard);
+  // Null if the index takes no write now.
+  Shard* ShardFor(const std::string& index, Document id);
   void PlaceNewPrimary(Shard& shard);
   bool IsExcluded(int node) const;
   void CancelRecoveries(Shard& shard);

@@ -124,7 +124,11 @@ rollout::ClusterObservation SimCluster::Observe() const {
   seen.recovery.shards = seen.health.initializing;
   seen.manager_node_id = nodes_[static_cast<size_t>(manager_)].id;
   seen.low_disk_watermark = "85%";
-  seen.persistent_settings = settings;
+  for (const auto& setting : settings) {
+    (rollout::IsWriteHoldSetting(setting.first) ? seen.transient_settings
+                                                : seen.persistent_settings)
+        .insert(setting);
+  }
   for (const Node& node : nodes_) {
     seen.endpoints.push_back({"http://192.0.2." + node.name.substr(3) + ":9200", node.name,
                               "search", uuid_, node.joined ? "" : "connection refused"});

@@ -235,10 +235,16 @@ struct SimReach::Performer {
   void operator()(const rollout::RestoreMetadata& order) {
     Change([order](SimCluster& cluster) {
       for (const auto& one : order.repositories) cluster.repositories[one.repository] = one;
+      for (const auto& snapshot : cluster.Snapshots())
+        cluster.WriteSavedWrites(rollout::SavedWritesIndex(snapshot.name));
     });
   }
   void operator()(const rollout::RestoreSnapshot& order) {
     Change([order](SimCluster& cluster) {
+      const rollout::Refill refill =
+          rollout::PlanRefill(order, cluster.Snapshot(order.snapshot), cluster.Observe(), false);
+      for (const std::string& index : refill.in_the_way)
+        cluster.SaveWrites(index, rollout::SavedWritesIndex(order.snapshot));
       cluster.RestoreIndices(order.snapshot, order.indices, order.global_state, order.rest);
     });
   }

@@ -63,7 +63,11 @@ void SimCluster::RestoreIndices(const std::string& snapshot,
                                 const std::vector<std::string>& indices, bool with_settings,
                                 bool rest) {
   const State& contents = *snapshots_.at(snapshot).contents;
-  if (with_settings) settings = contents.settings;
+  if (with_settings) {
+    std::erase_if(settings,
+                  [](const auto& one) { return !rollout::IsWriteHoldSetting(one.first); });
+    settings.insert(contents.settings.begin(), contents.settings.end());
+  }
   std::set<std::string> present;
   for (const Shard& shard : shards_) present.insert(shard.index);
   const std::string uuid = "restored-" + std::to_string(next_id_++);

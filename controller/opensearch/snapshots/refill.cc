@@ -3,24 +3,30 @@
 #include <re2/re2.h>
 #include <algorithm>
 #include <functional>
+#include <nlohmann/json.hpp>
+#include <set>
 
+#include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/opensearch/snapshots/repositories.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 
 namespace drover::opensearch {
 namespace {
 
 // A node whose default security configuration has not loaded by then will not load it any more.
 constexpr Millis kSecurityStartup{300'000};
+constexpr int kMostAliasRounds = 20;
 
 Status DeleteAll(ClusterApi& api, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const Status status = api.DeleteIndex(name);
     if (status.ok() || status.code() == StatusCode::kNotFound) continue;
-    return Annotate(status, "index " + name +
-                                " was created in the new cluster and could not be deleted, so it "
-                                "cannot be restored from the snapshot; delete it, then resume");
+    return Annotate(
+        status, "index " + name +
+                    " was created in the new cluster and could not be deleted, so it "
+                    "cannot be restored from the snapshot; delete it, and the rollback continues");
   }
   return OkStatus();
 }
@@ -30,6 +36,24 @@ void Erase(const std::vector<std::string>& names, rollout::ClusterObservation* c
   std::erase_if(cluster->indices, [&names](const rollout::IndexView& index) {
     return std::find(names.begin(), names.end(), index.name) != names.end();
   });
+}
+
+// Saves the documents of these indexes of clients, and takes the indexes out of the cluster.
+Status ClearTheWay(ClusterApi& api, const rollout::SnapshotView& snapshot,
+                   const std::vector<std::string>& names, rollout::ClusterObservation* cluster) {
+  Erase(names, cluster);
+  return names.empty() ? OkStatus() : api.SaveWrites(snapshot.name, names);
+}
+
+StatusOr<std::vector<std::string>> NewIndexesForTemplates(
+    ClusterApi& api, const rollout::SnapshotView& snapshot,
+    const rollout::ClusterObservation& cluster) {
+  std::vector<std::string> names;
+  for (const rollout::IndexView& index : cluster.indices) {
+    if (rollout::IsClientsNewIndex(index, snapshot)) names.push_back(index.name);
+  }
+  if (names.empty()) return names;
+  return api.IndexesForTemplates(names);
 }
 
 // A refusal is not waited for: RestoreMetadata reports it.
@@ -64,15 +88,27 @@ StatusOr<std::vector<std::string>> RestoreIsmPolicies(ClusterApi& api,
   return api.AttachIsmPolicies(wanted);
 }
 
-// A write to a missing alias creates an index, as when somebody opens Dashboards. Only the refusal
-// of the restore tells which aliases a snapshot has.
-std::vector<std::string> IndexesNamedLikeAliases(const Status& restore) {
+// A write to a missing alias creates an index, as when somebody opens Dashboards. A client may also
+// set the alias up again, with a write index of its own. Only the refusal of the restore tells
+// which aliases a snapshot has.
+std::vector<std::string> IndexesInPlaceOfAliases(const Status& restore,
+                                                 const rollout::SnapshotView& snapshot,
+                                                 const rollout::ClusterObservation& cluster) {
   const std::string message = Message(restore);
   re2::StringPiece rest(message);
-  std::vector<std::string> names;
+  std::set<std::string> named;
   for (std::string name;
        RE2::FindAndConsume(&rest, R"(([^\s\[,]+) \(alias of [^)]*\) conflicts with index)", &name);)
-    names.push_back(name);
+    named.insert(name);
+  std::string writers;
+  RE2::PartialMatch(message, R"(has more than one write index \[([^\]]*)\])", &writers);
+  std::vector<std::string> names;
+  for (const rollout::IndexView& index : cluster.indices) {
+    const bool is_new = rollout::IsClientsNewIndex(index, snapshot);
+    if (named.contains(index.name) ? is_new || !rollout::IsUserIndex(index.name)
+                                   : is_new && std::ranges::count(Texts(writers), index.name) > 0)
+      names.push_back(index.name);
+  }
   return names;
 }
 
@@ -89,8 +125,13 @@ Status RestoreGroup(ClusterApi& api, const rollout::RestoreSnapshot& order) {
   request.is_admin = api.IsAdmin().value_or(false);
   // The first group had the security index. Its users should not wait for all the data.
   if (request.is_admin && !order.global_state && !order.rest) api.ReloadSecurity().IgnoreError();
-  DROVER_ASSIGN_OR_RETURN(rollout::Refill refill,
-                          rollout::PlanRefill(order, snapshot, cluster, request.is_admin));
+  rollout::Refill refill = rollout::PlanRefill(order, snapshot, cluster, request.is_admin);
+  DROVER_RETURN_IF_ERROR(ClearTheWay(api, snapshot, refill.in_the_way, &cluster));
+  // The first group has restored the templates.
+  if (order.rest && !order.global_state) {
+    DROVER_ASSIGN_OR_RETURN(const auto untemplated, NewIndexesForTemplates(api, snapshot, cluster));
+    DROVER_RETURN_IF_ERROR(ClearTheWay(api, snapshot, untemplated, &cluster));
+  }
   request.indices = std::move(refill.indices);
   request.state_only = request.indices.empty();
   if (request.state_only && !request.global_state) return OkStatus();
@@ -108,14 +149,16 @@ Status RestoreGroup(ClusterApi& api, const rollout::RestoreSnapshot& order) {
                                       : api.BeginRestore(plan, false);
   };
   Status status = begin();
-  if (const std::vector<std::string> names = IndexesNamedLikeAliases(status); !names.empty()) {
-    if (const auto own = std::ranges::find_if(names, rollout::IsUserIndex); own != names.end()) {
-      return FailedPrecondition("index " + *own + " was created in the new cluster, but snapshot " +
-                                snapshot.name +
-                                " has an alias of the same name: stop the clients, delete it from "
-                                "the cluster, then resume");
-    }
-    DROVER_RETURN_IF_ERROR(DeleteAll(api, names));
+  // One refusal may not name them all.
+  for (int round = 0;
+       round < kMostAliasRounds && Message(status).find("alias") != std::string::npos; ++round) {
+    DROVER_ASSIGN_OR_RETURN(cluster, api.Observe());
+    std::vector<std::string> of_clients, of_plugins;
+    for (const std::string& name : IndexesInPlaceOfAliases(status, snapshot, cluster))
+      (rollout::IsUserIndex(name) ? of_clients : of_plugins).push_back(name);
+    if (of_clients.empty() && of_plugins.empty()) break;
+    DROVER_RETURN_IF_ERROR(ClearTheWay(api, snapshot, of_clients, &cluster));
+    DROVER_RETURN_IF_ERROR(DeleteAll(api, of_plugins));
     status = begin();
   }
   if (status.ok() || refill.replaced.empty()) return status;
@@ -140,7 +183,9 @@ Status TryRequest(ClusterApi& api, const rollout::SnapshotView& snapshot,
 Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order) {
   DROVER_RETURN_IF_ERROR(RestoreGroup(api, order));
   // After the last group the nodes count as recovered, and hooks return them to the load balancer.
-  return order.rest ? RequireSecurityUp(api) : OkStatus();
+  if (!order.rest) return OkStatus();
+  DROVER_RETURN_IF_ERROR(RequireSecurityUp(api));
+  return api.AwaitHeldWrites();
 }
 
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
@@ -169,6 +214,9 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
         note_all("the search for placeholder indexes failed", api.RemovePlaceholders()));
     DROVER_RETURN_IF_ERROR(note_all("the check of rolled-over aliases failed",
                                     api.RestoreWriteAliases(repository, snapshot)));
+    DROVER_RETURN_IF_ERROR(note_all("what clients wrote before the restore stays in the index " +
+                                        rollout::SavedWritesIndex(snapshot),
+                                    api.WriteSavedWrites(snapshot)));
   }
   for (const rollout::RepositorySpec& one : order.repositories) {
     DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",

@@ -8,10 +8,10 @@
 namespace drover::opensearch {
 
 // Begins to restore what the order means for the cluster as it is (rollout::PlanRefill), after what
-// plugins of the new cluster have made in its place was deleted. The global state comes whether or
-// not an index is missing. May be called again for the same order, whatever became of the first
-// call. FAILED_PRECONDITION names what stands in the way, for an operator to take away.
-// The last order returns UNAVAILABLE until users can log in.
+// plugins of the new cluster have made in its place was deleted, and what clients have was saved.
+// The global state comes whether or not an index is missing. May be called again for the same
+// order, whatever became of the first call. FAILED_PRECONDITION names what stands in the way, for
+// an operator to take away. The last order returns UNAVAILABLE until users can log in.
 Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order);
 
 // Restores what a restore leaves out. If the cluster was filled from a snapshot (else both names

@@ -14,6 +14,7 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 #include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/windows.h"
 
@@ -111,15 +112,14 @@ void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
 
 void RecheckSettings(const Engine& e, const ClusterObservation& cluster, Rechecked* found) {
   for (const RecordedSetting& setting : e.r().cleanup.settings()) {
-    if (setting.name == kExcludedNodes) continue;  // it is not set beside one of the owner's
+    // Neither is set beside one of the owner's.
+    if (setting.name == kExcludedNodes || IsWriteHoldSetting(setting.name)) continue;
     if (cluster.transient_settings.contains(setting.name) && !e.plan().undo) {
       found->blocks.push_back(
           {setting.name + " has a transient value, which overrides the rollout's",
            "remove it: " + PutClusterSettings("transient", {{setting.name, std::nullopt}})});
     }
-    const auto stored = cluster.persistent_settings.find(setting.name);
-    const auto now =
-        stored == cluster.persistent_settings.end() ? std::nullopt : std::optional(stored->second);
+    const std::optional<std::string> now = ValueOf(cluster, setting.name);
     if (setting.changed || now == setting.before) continue;
     const std::string what = setting.name + " is now " + now.value_or("unset") +
                              ", and the rollout resets it to " +

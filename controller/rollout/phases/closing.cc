@@ -29,7 +29,9 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
     // A request whose answer was lost can take effect after the setting was restored.
     if (setting.ours && rollout.settle_until) settings[setting.name] = setting.before;
   }
-  if (!settings.empty()) requests.push_back(PutClusterSettings("persistent", settings));
+  const auto [persistent, transient] = ByKind(settings);
+  if (!persistent.empty()) requests.push_back(PutClusterSettings("persistent", persistent));
+  if (!transient.empty()) requests.push_back(PutClusterSettings("transient", transient));
   if (rollout.cleanup.HasExclusions()) {
     requests.emplace_back("DELETE _cluster/voting_config_exclusions?wait_for_removal=false");
   }
@@ -94,6 +96,7 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
   for (size_t i = 0; i < rollout.companions.size(); ++i) {
     lines.push_back(ContainerLeft(plan.companions[i], rollout.companions[i]));
   }
+  lines.push_back(DescribeSavedWritesLeft(rollout, nullptr));
   std::erase(lines, "");
   if (const std::vector<std::string> requests = RequestsLeft(rollout); !requests.empty()) {
     const std::string uuid = IdentityOf(rollout).uuid;

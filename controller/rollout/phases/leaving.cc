@@ -195,6 +195,8 @@ std::vector<std::string> WhoRunsWhat(const Engine& e, const World& world) {
     }
   }
   AddStoppedCompanions(e, world, &lines);
+  if (std::string saved = DescribeSavedWritesLeft(e.r(), &world.cluster); !saved.empty())
+    lines.push_back(std::move(saved));
   return lines;
 }
 

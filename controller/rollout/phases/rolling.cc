@@ -349,7 +349,9 @@ void OnRollingCallEnded(Engine& e, const Action& action, const std::string& erro
   }
   const auto* put = std::get_if<PutSettings>(&action);
   const bool fresh = std::holds_alternative<RegisterRepository>(action) ||
-                     std::holds_alternative<RestoreSnapshot>(action);
+                     std::holds_alternative<RestoreSnapshot>(action) ||
+                     (put != nullptr && AllAt(e, batch, MemberStep::kThaw) &&
+                      ByKind(put->persistent).persistent.empty());
   if (put == nullptr && !fresh) return;
   if (!error.empty()) return OnRefused(e, batch, error);
   if (fresh) return OnFreshClusterCall(e, action);

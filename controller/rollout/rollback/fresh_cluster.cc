@@ -7,6 +7,7 @@
 
 #include "common/base/printed_commands.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 #include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
@@ -55,6 +56,28 @@ void AwaitRestoreRequest(Engine& e, const std::string& reason) {
   e.WaitFor(kOwnSlot, reason, std::nullopt, {WaitKind::kRequest});
 }
 
+// True if it has sent a request for that. A pause ends the hold, as it restores every setting.
+bool ChangesWriteHold(Engine& e, bool has_just_held) {
+  const bool lacks_data = e.r().refill.restored_groups < Groups(e);
+  Settings wanted = WriteHold(e.plan().Target());
+  bool is_as_wanted = true;
+  for (auto& [name, value] : wanted) {
+    if (lacks_data) e.r().cleanup.Record({name, std::nullopt, std::nullopt});
+    if (!lacks_data) value.reset();
+    const RecordedSetting* setting = e.r().cleanup.Find(name);
+    is_as_wanted = is_as_wanted && (setting == nullptr ||
+                                    (setting->changed == lacks_data && setting->now == value));
+  }
+  // After a refusal, the hold and the restore take turns: a restart may have ended the hold, and a
+  // cluster that refuses it still gets its data.
+  const bool repeats = lacks_data && e.r().attempts % 2 == 1 && !has_just_held;
+  if (is_as_wanted && !repeats) return false;
+  AwaitRestoreRequest(e, lacks_data ? "the new cluster to hold writes back"
+                                    : "the new cluster to accept new indexes again");
+  PutRecorded(e, lacks_data ? "hold-writes" : "release-writes", wanted);
+  return true;
+}
+
 void Register(Engine& e, const RegisterRepository& order) {
   AwaitRestoreRequest(e, "repository " + order.name + " to be registered in the new cluster");
   e.Do(kOwnSlot, "repository", order);
@@ -96,20 +119,40 @@ bool LacksSnapshotData(const Rollout& rollout) {
          rollout.refill.restored_groups <= std::ssize(undo->restore);
 }
 
-bool AdvanceFreshCluster(Engine& e) {
+std::string DescribeSavedWritesLeft(const Rollout& rollout, const ClusterObservation* cluster) {
+  const Plan& plan = *rollout.plan;
+  if (!plan.undo || plan.undo->tier != 3 || !rollout.refill.repository_registered ||
+      rollout.finishing.metadata_restored)
+    return "";
+  const std::string index = SavedWritesIndex(plan.snapshot);
+  if (cluster != nullptr && std::ranges::count(cluster->indices, index, &IndexView::name) == 0)
+    return "";
+  return "what clients wrote before the restore is only in the index " + index +
+         (cluster == nullptr ? ", if that exists" : "") + "; a finished rollback writes it back";
+}
+
+bool AdvanceFreshCluster(Engine& e, bool has_just_held) {
   if (!NeedsData(e)) return false;
+  if (ChangesWriteHold(e, has_just_held)) return true;
   if (!e.r().refill.repository_registered) {
     Register(e, RepositoriesOf(e.plan()).front());
     return true;
   }
   if (e.r().refill.restored_groups >= Groups(e)) return false;
+  const bool is_last = e.r().refill.restored_groups + 1 == Groups(e);
   AwaitRestoreRequest(e, "indexes to be restored from " + e.plan().snapshot + ", " +
-                             TextOf(e, e.r().refill.restored_groups));
+                             TextOf(e, e.r().refill.restored_groups) +
+                             (is_last ? ", and up to 2 min for writes that it has delayed" : ""));
   e.Do(kOwnSlot, "restore", OrderOf(e, e.r().refill.restored_groups));
   return true;
 }
 
 void OnFreshClusterCall(Engine& e, const Action& action) {
+  // The attempts of a refused restore go on.
+  if (std::holds_alternative<PutSettings>(action)) {
+    if (LacksSnapshotData(e.r())) AdvanceFreshCluster(e, /*has_just_held=*/true);
+    return;
+  }
   e.r().attempts = 0;
   if (const auto* order = std::get_if<RegisterRepository>(&action)) {
     return OnRegistered(e, order->name);

@@ -9,6 +9,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
@@ -107,6 +108,12 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   }
   if (undo.tier == 3 && plan->spec.HasCredentials())
     undo.loss += "; users, roles and passwords return to those in the snapshot";
+  if (undo.tier == 3 && !CanThrottle(plan->Target())) {
+    undo.loss +=
+        "; " + plan->Target() +
+        " answers writes with 404 until their index is restored, and log shippers may drop "
+        "those: stop them first if you can";
+  }
   const bool has_ism =
       plan->documents.contains(kIsmIndex) ||
       (world.way_back && std::ranges::count(world.way_back->indices, std::string(kIsmIndex)) > 0);

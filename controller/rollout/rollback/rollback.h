@@ -66,6 +66,10 @@ bool NewImageRan(const Rollout& rollout);
 // Whether a rollback has started nodes on empty volumes, and not yet asked for all of the snapshot.
 bool LacksSnapshotData(const Rollout& rollout);
 
+// For a rollback from the snapshot that ends before it has written back what clients wrote to the
+// emptied cluster; otherwise empty. `cluster` is null if it was not asked.
+std::string DescribeSavedWritesLeft(const Rollout& rollout, const ClusterObservation* cluster);
+
 // Members whose volume the new image has opened and that do not run the old version again; indexes
 // in the plan's members.
 std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObservation* cluster);

@@ -220,9 +220,9 @@ TEST_F(RolledOverTest, APlaceholderIsNotTakenForAClientsStream) {
   index.name = ".ds-web-000002";
   index.created_at = snapshot_.ended_at + Millis(1);
   const rollout::RestoreSnapshot order{"backups", "s", {}, true};
-  EXPECT_FALSE(rollout::PlanRefill(order, snapshot_, cluster, false).ok());
+  EXPECT_FALSE(rollout::PlanRefill(order, snapshot_, cluster, false).in_the_way.empty());
   index.settings[rollout::kPlaceholderSetting] = "web";
-  EXPECT_TRUE(rollout::PlanRefill(order, snapshot_, cluster, false).ok());
+  EXPECT_TRUE(rollout::PlanRefill(order, snapshot_, cluster, false).in_the_way.empty());
 }
 
 }  // namespace

@@ -30,6 +30,11 @@ class FilledCluster final : public UnusedClusterApi {
     done.push_back(line);
     return restoring;
   }
+  Status SaveWrites(const std::string&, const std::vector<std::string>& indexes) override {
+    for (const std::string& index : indexes) done.push_back("save " + index);
+    if (saving.ok()) restoring = OkStatus();
+    return saving;
+  }
   std::optional<bool> IsAdmin() override { return admin; }
   Status ReloadSecurity() override { return security; }
 
@@ -37,7 +42,7 @@ class FilledCluster final : public UnusedClusterApi {
   Status security;
   rollout::ClusterObservation observation;
   rollout::SnapshotView snapshot;
-  Status deletion, restoring;
+  Status deletion, restoring, saving;
   std::vector<std::string> done;
 };
 
@@ -107,11 +112,31 @@ TEST_F(RefillCluster, NothingIsDeletedForASnapshotThatCannotBeRestored) {
   EXPECT_THAT(cluster.done, IsEmpty());
 }
 
-TEST_F(RefillCluster, WhatAClientMadeIsLeftToTheOperator) {
+TEST_F(RefillCluster, WhatAClientMadeIsSavedFirstAndNeverDeleted) {
   order.rest = true;
   Add("logs", kAfter);
-  EXPECT_THAT(Message(RefillFromSnapshot(cluster, order)), HasSubstr("then resume"));
-  EXPECT_THAT(cluster.done, IsEmpty());
+  cluster.saving = Unavailable("no answer");
+  EXPECT_EQ(RefillFromSnapshot(cluster, order), cluster.saving);
+  cluster.saving = OkStatus();
+  EXPECT_TRUE(RefillFromSnapshot(cluster, order).ok());
+  EXPECT_THAT(cluster.done,
+              ElementsAre("save logs", "save logs", "restore with state .kibana_1 logs"));
+}
+
+TEST_F(RefillCluster, OnlyAClientsNewIndexGivesWayToAnAlias) {
+  Add("audit", kAfter);
+  Add("audit-000001", kAfter);
+  Add("audit-000007", kBefore);
+  for (const auto& [refusal, saved] :
+       {std::pair("[audit (alias of [audit-000007/x]) conflicts with index]", "save audit"),
+        std::pair("alias [audit] has more than one write index [audit-000007,audit-000001]",
+                  "save audit-000001")}) {
+    cluster.done.clear();
+    cluster.restoring = FailedPrecondition(refusal);
+    EXPECT_TRUE(RefillFromSnapshot(cluster, order).ok());
+    EXPECT_THAT(cluster.done,
+                ElementsAre("restore with state .kibana_1", saved, "restore with state .kibana_1"));
+  }
 }
 
 TEST_F(RefillCluster, TheSecurityIndexIsNotDeletedWhileNodesInitializeIt) {

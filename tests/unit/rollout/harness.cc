@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "controller/model/version.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 
 namespace drover::rollout::testing {
 
@@ -157,7 +158,12 @@ World Harness::Now() const {
     service_of(planned).image = companion.file_image;
     service_of(planned).container = companion.container;
   }
-  now.cluster.persistent_settings = settings;
+  now.cluster.persistent_settings.clear();
+  for (const auto& setting : settings) {
+    (IsWriteHoldSetting(setting.first) ? now.cluster.transient_settings
+                                       : now.cluster.persistent_settings)
+        .insert(setting);
+  }
   now.cluster.voting_exclusions = exclusions;
   // The vote is with a node that is not excluded, where there is one.
   std::erase_if(now.cluster.last_committed_config, [&](const std::string& id) {

@@ -29,16 +29,7 @@ class RefillTest : public ::testing::Test {
     if (age) index.created_at = testing::kStart - *age;
     cluster.indices.push_back(index);
   }
-  Refill Planned(bool is_admin = false) {
-    const StatusOr<Refill> refill = PlanRefill(order, snapshot, cluster, is_admin);
-    EXPECT_TRUE(refill.ok()) << refill.status();
-    return refill.ok() ? *refill : Refill{};
-  }
-  std::string Refused() {
-    const StatusOr<Refill> refill = PlanRefill(order, snapshot, cluster, true);
-    EXPECT_EQ(refill.status().code(), StatusCode::kFailedPrecondition);
-    return Message(refill.status());
-  }
+  Refill Planned(bool is_admin = false) { return PlanRefill(order, snapshot, cluster, is_admin); }
 
   const Millis kOlder{60'000}, kYounger{-60'000};
   RestoreSnapshot order;
@@ -77,10 +68,12 @@ TEST_F(RefillTest, APluginsOwnIndexGivesWay) {
   EXPECT_THAT(refill.replaced, ElementsAre(".kibana_1"));
 }
 
-TEST_F(RefillTest, WhatSomebodyElseMadeIsNamed) {
+TEST_F(RefillTest, AClientsIndexIsInTheWayOnlyIfItHasTheNameOfOne) {
   Add("logs", kYounger);
-  EXPECT_THAT(Refused(), AllOf(HasSubstr("index logs was created in the new cluster"),
-                               HasSubstr("delete it from the cluster, then resume")));
+  Add("today", kYounger);
+  EXPECT_THAT(Planned().in_the_way, ElementsAre("logs"));
+  EXPECT_THAT(Planned().indices, ElementsAre("logs"));
+  EXPECT_THAT(Planned().replaced, IsEmpty());
 }
 
 // Deleted, it would be there again before the restore.
@@ -105,22 +98,22 @@ TEST_F(RefillTest, ADataStreamComesBackAllAtOnce) {
   EXPECT_THAT(Planned().indices, IsEmpty());
 }
 
-TEST_F(RefillTest, AnIndexWithTheNameOfADataStreamIsNamed) {
+TEST_F(RefillTest, AnIndexWithTheNameOfADataStreamIsInTheWay) {
   snapshot.indices = {".ds-web-000004"};
   snapshot.data_streams = {"web"};
   order.rest = true;
   Add("web", kYounger);
-  EXPECT_THAT(Refused(), HasSubstr("index web was created in the new cluster"));
+  EXPECT_THAT(Planned().in_the_way, ElementsAre("web"));
 }
 
-TEST_F(RefillTest, ADataStreamThatAClientHasMadeIsNamed) {
+TEST_F(RefillTest, ADataStreamThatAClientHasMadeIsInTheWay) {
   snapshot.indices = {".ds-web-000004", ".ds-web-000005"};
   snapshot.data_streams = {"web"};
   order.rest = true;
   Add(".ds-web-000001", kYounger);
-  EXPECT_THAT(Refused(), HasSubstr("data stream web was created in the new cluster"));
+  EXPECT_THAT(Planned().in_the_way, ElementsAre(".ds-web-000001"));
   cluster.indices.front().name = ".ds-web-000004";
-  EXPECT_THAT(Refused(), HasSubstr("data stream web was created in the new cluster"));
+  EXPECT_THAT(Planned().in_the_way, ElementsAre(".ds-web-000004"));
 }
 
 TEST_F(RefillTest, Issue32TheGlobalStateBringsEveryDataStream) {

@@ -138,6 +138,11 @@ std::map<std::string, Sample> MemberSamplesOfUndo() {
       {"COPY (restores)", UndoingUntil(2, Changes())},
       {"COPY (looks)", LooksForCopies()},
       {"COPY (sets aside)", UndoingUntil(3, Changes())},
+      {"THAW (holds writes)", UndoingUntil(3,
+                                           [](const Harness& h) {
+                                             return StepOf(h) == MemberStep::kThaw &&
+                                                    Awaits<PutSettings>(h);
+                                           })},
       {"THAW (registers)",
        UndoingUntil(3, [](const Harness& h) { return Awaits<RegisterRepository>(h); })},
       {"THAW (registers again)", RegistersAgain()},

@@ -6,6 +6,7 @@
 
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 
 namespace drover::rollout {
 namespace {
@@ -173,22 +174,6 @@ bool MadeAnew(const IndexView& index, const SnapshotView& snapshot) {
   return index.created_at && *index.created_at > snapshot.ended_at;
 }
 
-bool IsOfStream(const std::string& index, const SnapshotView& snapshot) {
-  return std::any_of(snapshot.data_streams.begin(), snapshot.data_streams.end(),
-                     [&index](const std::string& stream) { return IsBacking(index, stream); });
-}
-
-// A stream that somebody has made in the new cluster, while its indexes of the snapshot are
-// missing.
-bool StreamMadeAnew(const std::string& stream, const std::vector<std::string>& missing,
-                    const SnapshotView& snapshot, const ClusterObservation& cluster) {
-  if (BackingIndices(stream, missing).empty()) return false;
-  return std::any_of(cluster.indices.begin(), cluster.indices.end(), [&](const IndexView& index) {
-    return IsBacking(index.name, stream) && MadeAnew(index, snapshot) &&
-           !index.settings.contains(kPlaceholderSetting);
-  });
-}
-
 }  // namespace
 
 bool IsWhole(const SnapshotView& snapshot) {
@@ -238,41 +223,35 @@ std::vector<std::string> BackingIndices(const std::string& stream,
   return backing;
 }
 
-StatusOr<Refill> PlanRefill(const RestoreSnapshot& order, const SnapshotView& snapshot,
-                            const ClusterObservation& cluster, bool is_admin) {
+bool IsClientsNewIndex(const IndexView& index, const SnapshotView& snapshot) {
+  return MadeAnew(index, snapshot) && IsUserIndex(index.name) &&
+         !index.settings.contains(kPlaceholderSetting) &&
+         index.name != SavedWritesIndex(snapshot.name);
+}
+
+Refill PlanRefill(const RestoreSnapshot& order, const SnapshotView& snapshot,
+                  const ClusterObservation& cluster, bool is_admin) {
   Refill refill;
-  std::vector<std::string> in_the_way;
   for (const std::string& name : WantedBy(order, snapshot, is_admin)) {
-    const auto there = std::find_if(cluster.indices.begin(), cluster.indices.end(),
-                                    [&name](const IndexView& index) { return index.name == name; });
-    if (there == cluster.indices.end()) {
-      refill.indices.push_back(name);
-    } else if (!MadeAnew(*there, snapshot) || IsPluginLog(name)) {
-      continue;
-    } else if (IsOfStream(name, snapshot)) {
-      refill.indices.push_back(name);  // its stream is named below
-    } else if (name.starts_with(".") && !name.starts_with(kBacking)) {
-      refill.indices.push_back(name);
-      refill.replaced.push_back(name);
-    } else {
-      in_the_way.push_back(name);
+    const auto there = std::ranges::find(cluster.indices, name, &IndexView::name);
+    if (there != cluster.indices.end()) {
+      if (!MadeAnew(*there, snapshot) || IsPluginLog(name)) continue;
+      if (!IsUserIndex(name)) refill.replaced.push_back(name);
     }
+    refill.indices.push_back(name);
   }
-  std::vector<std::string> streams;
-  for (const std::string& stream : snapshot.data_streams) {
-    if (StreamMadeAnew(stream, refill.indices, snapshot, cluster)) streams.push_back(stream);
-    // Before the stream's template is restored, a write to its name creates a plain index.
-    const bool is_wanted = !BackingIndices(stream, refill.indices).empty();
-    if (is_wanted && std::ranges::count(cluster.indices, stream, &IndexView::name) > 0)
-      in_the_way.push_back(stream);
+  for (const IndexView& index : cluster.indices) {
+    if (!IsClientsNewIndex(index, snapshot)) continue;
+    // Before a stream's template is restored, a write to its name creates a plain index.
+    const auto displaces = [&](const std::string& stream) {
+      return (index.name == stream || IsBacking(index.name, stream)) &&
+             !BackingIndices(stream, refill.indices).empty();
+    };
+    if (std::ranges::count(refill.indices, index.name) > 0 ||
+        std::ranges::any_of(snapshot.data_streams, displaces))
+      refill.in_the_way.push_back(index.name);
   }
-  if (in_the_way.empty() && streams.empty()) return refill;
-  const std::string both = in_the_way.empty() || streams.empty() ? "" : " and ";
-  return FailedPrecondition(
-      (in_the_way.empty() ? "" : "index " + Names(in_the_way)) + both +
-      (streams.empty() ? "" : "data stream " + Names(streams)) +
-      " was created in the new cluster, but snapshot " + snapshot.name +
-      " has one of the same name: stop the clients, delete it from the cluster, then resume");
+  return refill;
 }
 
 StatusOr<RestorePlan> PlanRestore(const RestoreRequest& request, const SnapshotView& snapshot,

@@ -121,15 +121,20 @@ struct Refill {
   std::vector<std::string> indices;  // to be restored
   // Of those, what the new cluster's plugins have made by themselves: it goes first.
   std::vector<std::string> replaced;
+  // What clients have created there in their place: its documents are saved before it goes.
+  std::vector<std::string> in_the_way = {};
 };
 
 // What the order means for the cluster as it is now; the same order again means what is still
 // missing. A restored index keeps its age, so one that is younger than the snapshot was made in the
-// new cluster: a plugin's own gives way, FAILED_PRECONDITION names those that somebody else made.
+// new cluster.
 // Backing indexes of a data stream come back all at once, whichever of them is wanted.
 // Every data stream is restored together with the global state.
-StatusOr<Refill> PlanRefill(const RestoreSnapshot& order, const SnapshotView& snapshot,
-                            const ClusterObservation& cluster, bool is_admin);
+Refill PlanRefill(const RestoreSnapshot& order, const SnapshotView& snapshot,
+                  const ClusterObservation& cluster, bool is_admin);
+
+// Whether a client has created the index in a cluster that is filled from the snapshot.
+bool IsClientsNewIndex(const IndexView& index, const SnapshotView& snapshot);
 
 // Of a test-restore: "drover-proof-".
 const std::string& ProofPrefix();

@@ -1,0 +1,357 @@
+#include "controller/opensearch/snapshots/saved_writes.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "controller/opensearch/http/rest_client.h"
+#include "controller/opensearch/observe.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/settings_calls.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
+
+namespace drover::opensearch {
+namespace {
+
+using nlohmann::json;
+
+// A write waits a minute for its shard or its index.
+constexpr Millis kWriteTimeout{75'000};
+// A throttled request notices its timeout only at its next attempt, up to half a minute later.
+constexpr Millis kLongestHeldRequest{120'000};
+constexpr int kSavedPageSize = 200;
+constexpr int kMostSavingPasses = 5;
+constexpr long kIndexNotFound = 404, kVersionConflict = 409, kTooManyRequests = 429;
+
+StatusOr<json> SendJson(RestClient& client, const std::string& method, const std::string& path,
+                        const json& body = {}) {
+  return AskJson(client, {.method = method,
+                          .path = path,
+                          .body = body.is_null() ? "" : Dump(body),
+                          .timeout = kWriteTimeout});
+}
+
+// Returns how many documents it has passed to `take`.
+StatusOr<uint64_t> ForEachPage(RestClient& client, const std::string& index,
+                               const std::function<Status(const json& hits)>& take) {
+  const std::string path = "/" + Escape(index);
+  DROVER_RETURN_IF_ERROR(SendJson(client, "POST", path + "/_refresh").status());
+  StatusOr<json> page =
+      SendJson(client, "POST", path + "/_search?scroll=5m&allow_partial_search_results=false",
+               {{"size", kSavedPageSize}, {"sort", json::array({"_doc"})}});
+  for (uint64_t count = 0;;) {
+    DROVER_RETURN_IF_ERROR(page.status());
+    const json& hits = At(*page, {"hits", "hits"});
+    const json scroll = {{"scroll_id", At(*page, {"_scroll_id"})}};
+    Status status = hits.empty() ? OkStatus() : take(hits);
+    // A page is skipped if its answer was lost.
+    if (hits.empty() && count != Unsigned(At(*page, {"hits", "total", "value"})))
+      status = Unavailable("the search of index " + index + " broke off");
+    if (hits.empty() || !status.ok()) {
+      SendJson(client, "DELETE", "/_search/scroll", scroll).IgnoreError();
+      return status.ok() ? StatusOr<uint64_t>(count) : status;
+    }
+    count += hits.size();
+    page = SendJson(client, "POST", "/_search/scroll?scroll=5m", scroll);
+  }
+}
+
+// The result of each item. UNAVAILABLE if one of them has to be sent again.
+StatusOr<std::vector<json>> SendBulk(RestClient& client, const std::string& lines) {
+  if (lines.empty()) return std::vector<json>();
+  DROVER_ASSIGN_OR_RETURN(
+      const json answer,
+      AskJson(client,
+              {.method = "POST", .path = "/_bulk", .body = lines, .timeout = kWriteTimeout}));
+  std::vector<json> results;
+  for (const json& item : At(answer, {"items"})) {
+    const json& result = results.emplace_back(item.front());
+    if (const int64_t status = Integer(At(result, {"status"}));
+        status == kTooManyRequests || status > 500) {
+      return Unavailable("index " + Text(At(result, {"_index"})) +
+                         " takes no writes now: " + Text(At(result, {"error", "type"})));
+    }
+  }
+  if (results.size() * 2 == static_cast<size_t>(std::ranges::count(lines, '\n'))) return results;
+  return Unavailable("the cluster has not answered each item of a bulk request");
+}
+
+Status CreateSavedWritesIndex(RestClient& client, const std::string& index) {
+  DROVER_ASSIGN_OR_RETURN(
+      const json there,
+      SendJson(client, "GET", "/" + Escape(index) + "/_settings?ignore_unavailable=true"));
+  if (!there.empty()) return OkStatus();
+  const json body = {{"settings",
+                      {{"index.hidden", true},
+                       {"index.number_of_shards", 1},
+                       {"index.auto_expand_replicas", "0-1"}}},
+                     {"mappings", {{"enabled", false}}}};
+  return WithIndexCreation(
+      client, [&] { return SendJson(client, "PUT", "/" + Escape(index), body).status(); });
+}
+
+// Blocks the index with the one block that shippers retry, and returns its operations so far.
+// OpenSearch lifts that block at its next check of the disks.
+StatusOr<std::vector<json>> BlockAndCount(RestClient& client, const std::string& index) {
+  const std::string path = "/" + Escape(index);
+  DROVER_RETURN_IF_ERROR(
+      SendJson(client, "PUT", path + "/_settings", {{"index.blocks.read_only_allow_delete", true}})
+          .status());
+  DROVER_ASSIGN_OR_RETURN(const json stats,
+                          SendJson(client, "GET", path + "/_stats/docs?level=shards"));
+  std::vector<json> sequence_numbers;
+  for (const json& copies : At(stats, {"indices", index.c_str(), "shards"})) {
+    for (const json& copy : copies) {
+      if (Truth(At(copy, {"routing", "primary"})))
+        sequence_numbers.push_back(At(copy, {"seq_no", "max_seq_no"}));
+    }
+  }
+  return sequence_numbers;
+}
+
+// `described` is the index as GET /INDEX has it.
+Status SavePage(RestClient& client, const std::string& saved, const json& described,
+                const json& hits) {
+  const json& settings = At(described, {"settings", "index"});
+  const std::string stream = Text(At(described, {"data_stream"}));
+  std::string lines;
+  for (const json& hit : hits) {
+    if (!hit.contains("_source")) return FailedPrecondition("it stores no _source");
+    json target = {{"_index", stream.empty() ? At(hit, {"_index"}) : json(stream)},
+                   {"_id", At(hit, {"_id"})}};
+    if (hit.contains("_routing")) target["routing"] = hit["_routing"];
+    // A pipeline must not run twice.
+    if (settings.contains("default_pipeline")) target["pipeline"] = "_none";
+    // The document's own ID can have the longest length that is allowed.
+    const std::string id = std::to_string(std::hash<std::string>()(Dump(target))) + "-" +
+                           Text(At(hit, {"_id"})).substr(0, 100);
+    lines += Dump({{"index", {{"_index", saved}, {"_id", id}}}}) + "\n" +
+             Dump({{"target", target}, {"document", hit["_source"]}}) + "\n";
+  }
+  DROVER_ASSIGN_OR_RETURN(const std::vector<json> results, SendBulk(client, lines));
+  for (const json& result : results) {
+    if (result.contains("error")) return FailedPrecondition(Text(At(result, {"error", "type"})));
+  }
+  return OkStatus();
+}
+
+// On success the index is blocked, and nothing was written to it since it was read.
+Status SaveIndex(RestClient& client, const std::string& saved, const std::string& index,
+                 const json& described) {
+  DROVER_ASSIGN_OR_RETURN(std::vector<json> before, BlockAndCount(client, index));
+  for (int pass = 0; pass < kMostSavingPasses; ++pass) {
+    DROVER_RETURN_IF_ERROR(ForEachPage(client, index, [&](const json& hits) {
+                             return SavePage(client, saved, described, hits);
+                           }).status());
+    DROVER_ASSIGN_OR_RETURN(std::vector<json> after, BlockAndCount(client, index));
+    if (after == before) return OkStatus();
+    before = std::move(after);
+  }
+  return Unavailable("clients keep writing to index " + index + " although it is blocked");
+}
+
+Status DescribeUnsaved(RestClient& client, const std::string& index, const Status& status) {
+  if (status.code() != StatusCode::kFailedPrecondition) return status;
+  DROVER_ASSIGN_OR_RETURN(const json count,
+                          SendJson(client, "GET", "/" + Escape(index) + "/_count"));
+  return FailedPrecondition("index " + index +
+                            " was created in the new cluster and is in the way of the restore, but "
+                            "Drover cannot save its documents (" +
+                            Message(status) +
+                            "). The rollback continues if you delete it, which loses " +
+                            Text(At(count, {"count"})) + " acknowledged documents");
+}
+
+// Counts what the cluster rejects while the saved documents are written back.
+class SavedWriter {
+ public:
+  explicit SavedWriter(RestClient& client) : client_(client) {}
+
+  Status WritePage(const json& hits) {
+    std::string lines;
+    for (const json& hit : hits) {
+      lines += Dump({{"create", At(hit, {"_source", "target"})}}) + "\n" +
+               Dump(At(hit, {"_source", "document"})) + "\n";
+    }
+    DROVER_ASSIGN_OR_RETURN(const std::vector<json> results, SendBulk(client_, lines));
+    std::string updates;
+    for (size_t i = 0; i < results.size(); ++i) {
+      if (Integer(At(results[i], {"status"})) != kVersionConflict) {
+        NoteResult(results[i]);
+        continue;
+      }
+      DROVER_ASSIGN_OR_RETURN(const std::string update, UpdateOf(hits[i]["_source"], results[i]));
+      updates += update;
+    }
+    DROVER_ASSIGN_OR_RETURN(const std::vector<json> updated, SendBulk(client_, updates));
+    for (const json& result : updated) NoteResult(result);
+    return OkStatus();
+  }
+
+  [[nodiscard]] uint64_t rejected() const { return rejected_; }
+  [[nodiscard]] const std::string& first_reason() const { return first_reason_; }
+
+ private:
+  // The reason of an error can quote the document, so only its type is kept.
+  void NoteResult(const json& result) {
+    if (!result.contains("error") || Integer(At(result, {"status"})) == kVersionConflict) return;
+    if (rejected_++ == 0)
+      first_reason_ = Text(At(result, {"error", "type"})) + " of " + Text(At(result, {"_index"}));
+  }
+
+  // The index has a document of that ID. One of the current primary term was written since the
+  // restore, and stays. The snapshot's is merged, because the client may have sent only a part.
+  StatusOr<std::string> UpdateOf(const json& saved, const json& conflict) {
+    const std::string index = Text(At(conflict, {"_index"}));
+    if (index.starts_with(".ds-")) return "";  // a data stream would have refused it too
+    if (!terms_.contains(index)) {
+      DROVER_ASSIGN_OR_RETURN(const json state,
+                              SendJson(client_, "GET",
+                                       "/_cluster/state/metadata/" + Escape(index) +
+                                           "?filter_path=metadata.indices.*.primary_terms"));
+      terms_[index] = At(state, {"metadata", "indices", index.c_str(), "primary_terms"});
+    }
+    json target = At(saved, {"target"});
+    target.erase("pipeline");
+    DROVER_ASSIGN_OR_RETURN(const json found, SendJson(client_, "POST", "/_mget?_source=false",
+                                                       {{"docs", json::array({target})}}));
+    const json& present = At(found, {"docs"}).empty() ? found : found["docs"].front();
+    if (present.contains("error")) return Unavailable("index " + index + " cannot be read now");
+    const json& term = At(terms_[index], {Text(At(conflict, {"error", "shard"})).c_str()});
+    if (!Truth(At(present, {"found"})) || At(present, {"_primary_term"}) == term) return "";
+    target["if_seq_no"] = At(present, {"_seq_no"});
+    target["if_primary_term"] = At(present, {"_primary_term"});
+    return Dump({{"update", target}}) + "\n" + Dump({{"doc", At(saved, {"document"})}}) + "\n";
+  }
+
+  RestClient& client_;
+  std::map<std::string, json> terms_;  // by index and shard
+  uint64_t rejected_ = 0;
+  std::string first_reason_;
+};
+
+}  // namespace
+
+Status WithIndexCreation(RestClient& client, const std::function<Status()>& create) {
+  const char* const throttle = rollout::kCreateIndexThrottle;
+  DROVER_ASSIGN_OR_RETURN(const json settings,
+                          SendJson(client, "GET", "/_cluster/settings?flat_settings=true"));
+  const std::string held = rollout::WriteHoldValue(throttle);
+  if (At(settings, {"transient", throttle}) != held) return create();
+  DROVER_RETURN_IF_ERROR(PutSettings(client, {}, {{throttle, std::nullopt}}));
+  Status status = create();
+  status.Update(PutSettings(client, {}, {{throttle, held}}));
+  return status;
+}
+
+Status SaveWrites(RestClient& client, const std::string& snapshot,
+                  const std::vector<std::string>& indexes) {
+  const std::string saved = rollout::SavedWritesIndex(snapshot);
+  DROVER_RETURN_IF_ERROR(CreateSavedWritesIndex(client, saved));
+  std::set<std::string> unsaved(indexes.begin(), indexes.end());
+  while (!unsaved.empty()) {
+    const std::string index = *unsaved.begin();
+    DROVER_ASSIGN_OR_RETURN(json all, SendJson(client, "GET", "/" + Escape(index)));
+    const std::string stream = Text(At(all, {index.c_str(), "data_stream"}));
+    if (!stream.empty()) {
+      DROVER_ASSIGN_OR_RETURN(all, SendJson(client, "GET", "/" + Escape(stream)));
+    } else if (!all.contains(index)) {
+      return Unavailable("index " + index + " has been replaced meanwhile");
+    }
+    for (const auto& [name, described] : all.items()) {
+      DROVER_RETURN_IF_ERROR(
+          DescribeUnsaved(client, name, SaveIndex(client, saved, name, described)));
+      unsaved.erase(name);
+    }
+    unsaved.erase(index);
+    // A second one could delete what a client has created since.
+    DROVER_RETURN_IF_ERROR(
+        AskJson(client,
+                {.method = "DELETE",
+                 .path = stream.empty() ? "/" + Escape(index) : "/_data_stream/" + Escape(stream),
+                 .timeout = kWriteTimeout,
+                 .repeatable = false})
+            .status());
+  }
+  return OkStatus();
+}
+
+StatusOr<std::vector<std::string>> IndexesForTemplates(RestClient& client,
+                                                       const std::vector<std::string>& indexes) {
+  DROVER_ASSIGN_OR_RETURN(
+      const json state,
+      SendJson(client, "GET",
+               "/_cluster/state/metadata?filter_path=metadata.templates.*.index_patterns,metadata."
+               "index_template.index_template.*.index_patterns,metadata.indices.*.aliases"));
+  const json& metadata = At(state, {"metadata"});
+  std::vector<std::string> patterns, matching;
+  for (const json* templates :
+       {&At(metadata, {"templates"}), &At(metadata, {"index_template", "index_template"})}) {
+    for (const json& one : *templates)
+      std::ranges::copy(Texts(At(one, {"index_patterns"})), std::back_inserter(patterns));
+  }
+  for (const std::string& index : indexes) {
+    const auto matches = [&index](const std::string& pattern) {
+      return fnmatch(pattern.c_str(), index.c_str(), FNM_NOESCAPE) == 0;
+    };
+    if (!index.starts_with('.') && At(metadata, {"indices", index.c_str(), "aliases"}).empty() &&
+        std::ranges::any_of(patterns, matches))
+      matching.push_back(index);
+  }
+  return matching;
+}
+
+Status AwaitHeldWrites(RestClient& client) {
+  DROVER_ASSIGN_OR_RETURN(const json aliases,
+                          SendJson(client, "GET", "/_cat/aliases?h=alias&format=json"));
+  const auto is_of_clients = [](const json& one) {
+    return !Text(At(one, {"alias"})).starts_with('.');
+  };
+  if (std::none_of(aliases.begin(), aliases.end(), is_of_clients)) return OkStatus();
+  DROVER_ASSIGN_OR_RETURN(
+      const json held,
+      SendJson(client, "GET", "/_tasks?actions=indices:admin/auto_create&group_by=none"));
+  const auto until = std::chrono::steady_clock::now() + kLongestHeldRequest;
+  for (const json& task : At(held, {"tasks"})) {
+    const auto left = std::chrono::ceil<Millis>(until - std::chrono::steady_clock::now());
+    if (left <= Millis(0)) break;
+    // It answers with an error for a task that has ended without a stored result.
+    client
+        .Call({.path = "/_tasks/" +
+                       Escape(Text(At(task, {"node"})) + ":" + Text(At(task, {"id"}))) +
+                       "?wait_for_completion=true&timeout=" + std::to_string(left.count()) + "ms",
+               .timeout = left + Millis(5'000),
+               .repeatable = false})
+        .IgnoreError();
+  }
+  return OkStatus();
+}
+
+StatusOr<std::vector<std::string>> WriteSavedWrites(RestClient& client,
+                                                    const std::string& snapshot) {
+  const std::string saved = rollout::SavedWritesIndex(snapshot);
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer there,
+                          client.Call({.path = "/" + Escape(saved) + "/_settings"}));
+  if (there.status == kIndexNotFound) return std::vector<std::string>();
+  SavedWriter writer(client);
+  DROVER_ASSIGN_OR_RETURN(
+      const uint64_t count,
+      ForEachPage(client, saved, [&writer](const json& hits) { return writer.WritePage(hits); }));
+  const std::string what = "documents that clients wrote before the restore: ";
+  if (writer.rejected() > 0) {
+    return std::vector{what + std::to_string(writer.rejected()) + " of " + std::to_string(count) +
+                       " were rejected, the first with " + writer.first_reason() + "; the index " +
+                       saved + " has them all"};
+  }
+  DROVER_RETURN_IF_ERROR(
+      SendJson(client, "DELETE", "/" + Escape(saved) + "?ignore_unavailable=true").status());
+  if (count == 0) return std::vector<std::string>();
+  return std::vector{what + std::to_string(count) + ", all kept"};
+}
+
+}  // namespace drover::opensearch
