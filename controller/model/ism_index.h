@@ -3,6 +3,7 @@
 
 namespace drover::rollout {
 
+inline constexpr char kIsmPlugin[] = "opensearch-index-management";
 // Index State Management stores its policies here, and one job for each index that it manages.
 inline constexpr char kIsmIndex[] = ".opendistro-ism-config";
 // Security Analytics stores the log types of users here, and rewrites its own at each start.

@@ -258,6 +258,7 @@ void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& er
 inline constexpr char kAllocation[] = "cluster.routing.allocation.enable";
 inline constexpr char kOnlyNewPrimaries[] = "new_primaries";  // see rolling/new_shards.h
 inline constexpr char kRebalance[] = "cluster.routing.rebalance.enable";
+inline constexpr char kIsmEnabled[] = "plugins.index_state_management.enabled";
 inline constexpr char kConcurrency[] = "cluster.routing.allocation.node_concurrent_recoveries";
 
 // restoring.cc

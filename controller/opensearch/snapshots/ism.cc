@@ -200,7 +200,7 @@ std::string DescribeIsmRefusal(const IsmBatch& batch, const Status& refusal) {
 
 bool UsesIsm(const rollout::SnapshotView& snapshot, const rollout::ClusterObservation& cluster) {
   const auto lacks_plugin = [](const rollout::NodeView& node) {
-    return node.plugins && !node.plugins->contains("opensearch-index-management");
+    return node.plugins && !node.plugins->contains(rollout::kIsmPlugin);
   };
   if (std::ranges::any_of(cluster.nodes, lacks_plugin)) return false;
   const std::string index = rollout::kIsmIndex;

@@ -42,11 +42,9 @@ void EnterAll(Engine& e, const std::vector<int>& batch, MemberStep step) {
 void Freeze(Engine& e) {
   Settings wanted = {{kAllocation, RollingValue(e, kAllocation)}};
   // Once, for the whole rollout: primaries must not drift to new nodes.
-  const RecordedSetting* rebalance = e.r().cleanup.Find(kRebalance);
-  if (rebalance != nullptr && !rebalance->changed) wanted[kRebalance] = RollingValue(e, kRebalance);
-  const RecordedSetting* concurrency = e.r().cleanup.Find(kConcurrency);
-  if (concurrency != nullptr && !concurrency->changed) {
-    wanted[kConcurrency] = RollingValue(e, kConcurrency);
+  for (const char* name : {kRebalance, kConcurrency, kIsmEnabled}) {
+    const RecordedSetting* setting = e.r().cleanup.Find(name);
+    if (setting != nullptr && !setting->changed) wanted[name] = RollingValue(e, name);
   }
   AddNodeExclusion(e, &wanted);
   e.WaitFor(kOwnSlot, "replica allocation to be disabled", std::nullopt, {WaitKind::kSettings});
