@@ -145,13 +145,12 @@ std::set<std::string> HostsToAsk(const Parts& parts, const Places& places, bool 
   return hosts;
 }
 
-std::optional<rollout::HostView::KeptRehearsal> KeptRehearsalOn(const Parts& parts,
-                                                                const std::string& host) {
+std::optional<rollout::KeptRehearsal> KeptRehearsalOn(const Parts& parts, const std::string& host) {
   return parts.agents->Host(host).value_or(rollout::HostView()).kept_rehearsal;
 }
 
 pb::Leftover AsLeftover(const Parts& parts, const Places& places, const std::string& host,
-                        const rollout::HostView::KeptRehearsal& kept) {
+                        const rollout::KeptRehearsal& kept) {
   fleet::Leftover node{
       .project = kept.project, .service = kept.service, .name = fleet::RehearsalContainer(kept.id)};
   node.created_at = kept.created_at;

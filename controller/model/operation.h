@@ -15,6 +15,7 @@
 #include "common/base/time.h"
 #include "common/health/node_run.h"
 #include "controller/model/container_comparison.h"
+#include "controller/model/kept_rehearsal.h"
 #include "controller/model/node_access.h"
 #include "controller/model/node_facts.h"
 #include "controller/model/path_fault.h"
@@ -438,10 +439,6 @@ struct HostView {
   std::string boot_id = {};                      // empty: not known
   std::optional<Time> booted_at = std::nullopt;  // by the controller's clock
   std::map<std::string, HookView> hooks = {}, actions = {};
-  struct KeptRehearsal {
-    std::string id, project, service;
-    Time created_at{};
-  };
   std::optional<KeptRehearsal> kept_rehearsal = std::nullopt;
 
   const ProjectView* Project(const std::string& project) const;

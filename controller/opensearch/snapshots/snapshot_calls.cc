@@ -63,6 +63,28 @@ rollout::SnapshotBase NewestSnapshot(RestClient& client, const std::string& repo
   return base;
 }
 
+Status BeginSnapshot(RestClient& client, const std::string& repository, const std::string& name,
+                     const nlohmann::json& metadata) {
+  RestRequest request{.method = "PUT",
+                      .path = PathOf(repository, name),
+                      .timeout = kLookTimeout,
+                      .repeatable = false};
+  // "*" alone leaves closed indices out.
+  nlohmann::json body = {{"indices", "*"},
+                         {"expand_wildcards", "all"},
+                         {"ignore_unavailable", false},
+                         {"include_global_state", true},
+                         {"partial", false}};
+  if (!metadata.is_null()) body["metadata"] = metadata;
+  request.body = Dump(body);
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
+  if (answer.status < 400) return OkStatus();
+  if (FailureReason(answer).find("snapshot with the same name") != std::string::npos) {
+    return AlreadyExists("repository " + repository + " has a snapshot " + name + " already");
+  }
+  return FailureStatus(request, answer);
+}
+
 StatusOr<rollout::SnapshotView> GetSnapshot(RestClient& client, const std::string& repository,
                                             const std::string& name) {
   // Unfiltered, it lists every shard.
