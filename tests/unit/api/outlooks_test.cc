@@ -194,6 +194,7 @@ TEST(OutlooksAloneTest, EightAreLookedAtSideBySideAndNoneOnceTheReaderHasLeft) {
   api->observation.nodes = {TestNode("os-1")};
   jobs::Parts parts;
   parts.coordinator = &coordinator;
+  parts.rollouts = &store;
   parts.agents = &agents;
   parts.clock = &clock;
   parts.cluster_api = [api](const rollout::ClusterSpec&) { return api; };

@@ -1,11 +1,13 @@
 // Plans of rollbacks that are started later than they were made, and what may be undone at all.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <atomic>
 
 #include <algorithm>
 #include <functional>
 #include <future>
 #include <memory>
+#include <mutex>
 
 #include "controller/driver/live_coordinator.h"
 #include "controller/rollout/rollback/deleted_backups.h"
@@ -37,6 +39,7 @@ class IdleAgents final : public SilentHosts {
  public:
   explicit IdleAgents(rollout::World world) : world_(std::move(world)) {}
   std::vector<rollout::HostView> Hosts() override {
+    const std::lock_guard lock(mutex_);
     std::vector<rollout::HostView> hosts = world_.hosts;
     for (rollout::HostView& host : hosts) host.connected = looks_without_agents == 0;
     looks_without_agents = std::max(0, looks_without_agents - 1);
@@ -52,9 +55,10 @@ class IdleAgents final : public SilentHosts {
     for (auto& [place, project] : world_.projects) project.services.clear();
   }
 
-  int looks_without_agents = 0;  // so many find no agent connected yet
+  std::atomic<int> looks_without_agents = 0;  // so many find no agent connected yet
 
  private:
+  std::mutex mutex_;
   rollout::World world_;
 };
 
