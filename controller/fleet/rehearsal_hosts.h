@@ -14,8 +14,6 @@
 
 namespace drover::fleet {
 
-inline std::string RehearsalContainer(const std::string& id) { return "drover-rehearsal-" + id; }
-
 // As the message RehearsalCopy of the agents.
 struct RehearsalCopy {
   std::vector<std::string> data_paths;

@@ -14,6 +14,7 @@
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/jobs/rehearsal/rehearsal_host.h"
+#include "controller/model/rehearsal_container.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/rollback/backup_retention.h"
 
@@ -151,8 +152,9 @@ std::optional<rollout::KeptRehearsal> KeptRehearsalOn(const Parts& parts, const 
 
 pb::Leftover AsLeftover(const Parts& parts, const Places& places, const std::string& host,
                         const rollout::KeptRehearsal& kept) {
-  fleet::Leftover node{
-      .project = kept.project, .service = kept.service, .name = fleet::RehearsalContainer(kept.id)};
+  fleet::Leftover node{.project = kept.project,
+                       .service = kept.service,
+                       .name = rollout::RehearsalContainer(kept.id)};
   node.created_at = kept.created_at;
   pb::Leftover out;
   Fill(parts, places, host, node, &out);
@@ -165,7 +167,7 @@ pb::Leftover AsLeftover(const Parts& parts, const Places& places, const std::str
 Status RemoveKeptRehearsal(const Parts& parts, const Places& places,
                            const pb::RemoveLeftoverRequest& request, pb::Leftover* removed) {
   const auto kept = KeptRehearsalOn(parts, request.host());
-  if (!kept || fleet::RehearsalContainer(kept->id) != request.name())
+  if (!kept || rollout::RehearsalContainer(kept->id) != request.name())
     return NotFound("host " + request.host() + " keeps no rehearsal named " + request.name());
   *removed = AsLeftover(parts, places, request.host(), *kept);
   return RehearsalHost(*parts.rehearsal_hosts, request.host(), kept->id).End(false);

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "controller/api/convert/convert.h"
-#include "controller/fleet/rehearsal_hosts.h"
+#include "controller/model/rehearsal_container.h"
 
 namespace drover::api {
 namespace {
@@ -36,7 +36,7 @@ void ToProto(const fleet::HostStatus& status, pb::Host* out, bool brief) {
   out->set_agent_version(host.agent_version);
   for (const std::string& name : host.capabilities) out->add_capabilities(name);
   if (host.kept_rehearsal)
-    out->set_kept_rehearsal(fleet::RehearsalContainer(host.kept_rehearsal->id));
+    out->set_kept_rehearsal(rollout::RehearsalContainer(host.kept_rehearsal->id));
   out->set_engine_version(host.engine_version);
   for (const auto& version : host.compose_versions) out->add_compose_versions(version);
   out->set_engine_error(host.engine_error);
