@@ -125,6 +125,11 @@ StatusOr<const Comparison::Target*> Comparison::TargetOf(const Entry& entry) {
   DROVER_ASSIGN_OR_RETURN(target.indexes, IndexesIn(entry.search, node_->Send(request)));
   if (entry.outcome.source() != pb::SEARCH_SOURCE_MAPPINGS) {
     const auto live = IndexesIn(entry.search, live_->Read(request));
+    DROVER_ASSIGN_OR_RETURN(
+        const WireAnswer aliases,
+        node_->Send(IndexesRequest(entry.search, "_alias?filter_path=*.aliases.*.filter")));
+    target.depends_on_time =
+        !target.indexes.contains(entry.search.target) && DependsOnTime(aliases.body);
     target.is_empty = live.ok() && live->empty();
     target.gap = live.ok()
                      ? indexes_.WhatASearchLacks(*live, target.indexes)
@@ -205,7 +210,7 @@ Status Comparison::RecordOne(Entry& entry) {
   DROVER_ASSIGN_OR_RETURN(const Answer second, Send(search, entry.definition, kCurrentTimeout));
   entry.depends_on_time =
       DependsOnTime(search.endpoint == "_search/template" ? entry.definition : search.body) ||
-      DependsOnTime(RequestPath(search));
+      DependsOnTime(RequestPath(search)) || target->depends_on_time;
   entry.varies = !entry.depends_on_time && !Differences(first.summary, second.summary).empty();
   entry.search = search;
   std::string before = opensearch::Dump(first.summary);

@@ -71,6 +71,7 @@ class Comparison {
     std::string gap;        // how they differ from the live cluster's
     bool is_empty = false;  // on the live cluster
     std::string segments;
+    bool depends_on_time = false;  // through the filter of an alias
   };
   struct Answer;
 

@@ -35,6 +35,7 @@ struct SearchedNode final : opensearch::Transport {
     const auto ok = [](const json& body) { return WireAnswer{200, body.dump()}; };
     if (has("/top_queries-")) return Records(request.path);
     if (has("/_settings")) return ok(indexes);
+    if (has("/_alias?")) return ok(aliases);
     if (has("/_stats")) return ok({{"_all", {{"primaries", {{"segments", segments}}}}}});
     if (has("/logs?"))
       return ok({{"logs", {{"settings", {{"index.plugins.rollup_index", is_rollup}}}}}});
@@ -56,6 +57,7 @@ struct SearchedNode final : opensearch::Transport {
   }
 
   json indexes = {{"logs", 1}};
+  json aliases = json::object();
   WireAnswer search = Counted(1);
   WireAnswer write{201, "{}"};
   int segments = 1;
@@ -73,7 +75,7 @@ class ComparisonTest : public ::testing::Test {
   }
 
   // Returns what became of the first of two given searches. The second is always the same.
-  std::string Compare(const std::string& body = "") {
+  std::string Compare(const std::string& body = "", const std::string& target = "logs") {
     const auto live = std::make_shared<api::FakeClusterApi>();
     live->read = [this](const opensearch::WireRequest& request) {
       EXPECT_EQ(request.method, "GET");
@@ -81,7 +83,7 @@ class ComparisonTest : public ::testing::Test {
       return live_.Send(request);
     };
     const IndexResults indexes(plan_);
-    Comparison comparison({{{"a", "logs", "_search", "preference=given&scroll=1m", body},
+    Comparison comparison({{{"a", target, "_search", "preference=given&scroll=1m", body},
                             {"b", "logs", "_search", "size=0"}},
                            {},
                            live},
@@ -131,6 +133,13 @@ TEST_F(ComparisonTest, TheTimeExcusesOnlyThePartsThatItChanges) {
   EXPECT_EQ(Compare(body), "DIFFERENT 1 hit before, no hits now");
   new_.search = Counted(1, 1);
   EXPECT_THAT(Compare(body), ::testing::StartsWith("MISSING it depends on the time"));
+}
+
+TEST_F(ComparisonTest, TheFilterOfAnAliasCanDependOnTheTime) {
+  old_.aliases["logs"]["aliases"]["recent"]["filter"]["range"]["at"]["gte"] = "now-1h";
+  new_.search = again_.search = Counted(0);
+  EXPECT_THAT(Compare("", "recent"), ::testing::StartsWith("MISSING it depends on the time"));
+  EXPECT_EQ(Compare("", "logs"), "DIFFERENT 1 hit before, no hits now");
 }
 
 TEST_F(ComparisonTest, AMergeDoesNotExcuseAnotherTotal) {
