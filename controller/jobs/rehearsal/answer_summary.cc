@@ -95,6 +95,17 @@ void SummarizeHits(const json& request, json& holder, bool with_ranks) {
   hits["hits[100:]"] = std::move(later);
 }
 
+bool IsEstimate(const json& definition, const json& result) {
+  constexpr int kDefaultPrecisionThreshold = 3000;
+  if (definition.contains("cardinality")) {
+    const json& threshold = At(definition, {"cardinality", "precision_threshold"});
+    return At(result, {"value"}) >
+           (threshold.is_number() ? threshold : json(kDefaultPrecisionThreshold));
+  }
+  return definition.contains("percentiles") || definition.contains("percentile_ranks") ||
+         definition.contains("median_absolute_deviation");
+}
+
 // `bucket` has the results of the aggregations that `request` defines.
 void SummarizeAggregations(const json& request, json& bucket) {
   const json& definitions = At(request, {request.contains("aggs") ? "aggs" : "aggregations"});
@@ -104,10 +115,7 @@ void SummarizeAggregations(const json& request, json& bucket) {
     const json& definition =
         At(definitions, {key.c_str() + (definitions.contains(key) ? 0 : key.find('#') + 1)});
     if (!result.is_object() || definition.is_null()) continue;
-    for (const char* type :
-         {"percentiles", "percentile_ranks", "cardinality", "median_absolute_deviation"}) {
-      if (definition.contains(type)) result[">estimate"] = true;
-    }
+    if (IsEstimate(definition, result)) result[">estimate"] = true;
     if (definition.contains("top_hits")) {
       SummarizeHits(definition["top_hits"], result, true);
     } else if (result.contains("buckets") && !result.contains("doc_count")) {

@@ -91,8 +91,9 @@ TEST(SearchResultsTest, OnlyEstimatesAndRoundedSumsMayMove) {
             "aggregations.a.value has changed");
   EXPECT_EQ(ChangedAggregation("sum", R"({"value":0.3})", R"({"value":0.30000000001,"new":1})"),
             "");
-  EXPECT_EQ(ChangedAggregation("cardinality", R"({"value":100})", R"({"value":102})"), "");
-  EXPECT_NE(ChangedAggregation("cardinality", R"({"value":100})", R"({"value":110})"), "");
+  EXPECT_EQ(ChangedAggregation("cardinality", R"({"value":5000})", R"({"value":5100})"), "");
+  EXPECT_NE(ChangedAggregation("cardinality", R"({"value":5000})", R"({"value":5500})"), "");
+  EXPECT_NE(ChangedAggregation("cardinality", R"({"value":100})", R"({"value":99})"), "");
   EXPECT_NE(ChangedAggregation("filters", R"({"buckets":{}})", R"({"buckets":{"b":{}}})"), "");
 }
 
