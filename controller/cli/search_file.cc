@@ -110,7 +110,7 @@ std::string WithoutMustache(nlohmann::json body) {
 }
 
 Status CheckSavedBody(const SavedBody& body, const std::string& file) {
-  static const RE2 variable(std::string("(") + kHttpVariable + ")");
+  static const RE2 variable(std::string("(") + kHttpVariable + R"(|\$\{\w+\}))");
   const auto refuse = [&](size_t offset, const std::string& text) {
     const auto breaks = std::ranges::count(std::string_view(body.text).substr(0, offset), '\n');
     return ErrorAtLine(file, body.line + static_cast<size_t>(breaks), text);

@@ -21,9 +21,11 @@ using OrderedJson = nlohmann::ordered_json;
 // Dev Tools accepts spaces and other text in a URL. What is encoded already stays.
 std::string EncodedUrl(const std::string& url) {
   std::string encoded;
+  bool is_in_date_math = false;  // as in <logs-{now/d}>
   for (const char c : url) {
-    const bool is_plain =
-        c > ' ' && c < 0x7f && std::string_view("\"#<>\\^`{|}").find(c) == std::string_view::npos;
+    is_in_date_math = c == '<' || (is_in_date_math && c != '>');
+    const bool is_plain = c > ' ' && c < 0x7f && !(is_in_date_math && c == '/') &&
+                          std::string_view("\"#<>\\^`{|}").find(c) == std::string_view::npos;
     encoded += is_plain ? std::string(1, c) : opensearch::Escape(std::string(1, c));
   }
   return encoded;

@@ -127,6 +127,11 @@ TEST(SearchFileTest, RefusesWhatAnHttpFileLeavesUnclear) {
        {"GET a/_search;", "1: the URL is unclear"}});
 }
 
+TEST(SearchFileTest, RefusesAVariableOfDevToolsInABody) {
+  EXPECT_THAT(SearchesIn("GET _search\n{\"a\":\"${pattern}\"}"),
+              testing::ElementsAre(testing::HasSubstr("the variable ${pattern} is not known")));
+}
+
 TEST(SearchFileTest, KeepsBracesThatAreNotVariables) {
   for (const std::string body : {R"({"source":{"size":"{{n}}"}})", R"({"a":"\u007b{n}}"})",
                                  R"({"suggest":{"s":{"phrase":{"collate":"{{suggestion}}"}}}})"})

@@ -24,6 +24,7 @@ TEST(SearchesTest, OnlyASearchIsSentAndWithItsParameters) {
       SearchAt("a", "/x,y/_search?scroll=1m&pretty&q=a b&rest_total_hits_as_int", "").value();
   EXPECT_EQ(RequestPath(search),
             "/x,y/_search?request_cache=false&scroll=1m&q=a%20b&rest_total_hits_as_int");
+  EXPECT_EQ(SearchAt("a", "/<x-{now/d}>/_search", "").value().target, "%3Cx-%7Bnow%2Fd%7D%3E");
   for (const char* path : {"/x/_doc", "/x/_delete_by_query?a=/_search", "x/_search"})
     EXPECT_FALSE(SearchAt("a", path, "").ok()) << path;
   EXPECT_FALSE(
