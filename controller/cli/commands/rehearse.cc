@@ -109,7 +109,8 @@ void SayWhatFollows(Session& session, const RehearseArgs& args, const v1::Rehear
   if (!HasDifferences(all)) return;
   session.Say(
       "Next: adapt these searches or reindex their indexes, and rehearse again. For known causes, "
-      "see docs/reference/versions.md.");
+      "see docs/reference/versions.md. If only a reindex on the new version helps, upgrade with "
+      "--waive rehearsal and a --reason, and reindex then.");
   if (!args.keep)
     session.Say(
         "To query the new version yourself, add --keep. -o json has the body of each search that "

@@ -351,16 +351,17 @@ StatusOr<bool> Comparison::Repeat() {
   return true;
 }
 
-size_t Comparison::MissingSearches() const {
-  size_t given = 0, broken = 0, missing = 0;
+std::vector<std::string> Comparison::MissingSearches() const {
+  size_t given = 0;
+  std::vector<std::string> broken, missing;
   for (const Entry& entry : entries_) {
     if (entry.outcome.source() != pb::SEARCH_SOURCE_GIVEN) continue;
     ++given;
     if (entry.outcome.result() == pb::COMPARISON_RESULT_NOT_COMPARED)
-      ++(entry.is_broken ? broken : missing);
+      (entry.is_broken ? broken : missing).push_back(entry.outcome.name());
   }
   // A file that shows nothing must not pass.
-  return broken == given ? given : missing;
+  return broken.size() == given ? broken : missing;
 }
 
 pb::RehearsalComparison Comparison::Result() const {

@@ -45,8 +45,8 @@ class Comparison {
   StatusOr<bool> Repeat();
 
   [[nodiscard]] pb::RehearsalComparison Result() const;
-  // How many of the given searches were not compared, although the cluster may answer them.
-  [[nodiscard]] size_t MissingSearches() const;
+  // The given searches that were not compared, although the cluster may answer them.
+  [[nodiscard]] std::vector<std::string> MissingSearches() const;
 
  private:
   struct Entry {

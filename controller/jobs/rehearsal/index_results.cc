@@ -4,6 +4,7 @@
 
 #include "common/base/words.h"
 #include "controller/jobs/rehearsal/search_results.h"
+#include "controller/rollout/checks/checks.h"
 
 namespace drover::jobs {
 namespace {
@@ -131,7 +132,7 @@ std::string IndexResults::HowToComplete() const {
          plan_.cluster;
 }
 
-void IndexResults::Conclude(bool has_failed, size_t missing_searches,
+void IndexResults::Conclude(bool has_failed, const std::vector<std::string>& missing_searches,
                             pb::RehearseResponse* last) const {
   const auto list = [&](const std::string& name) {
     const std::string why = WhyNotCompared(name);
@@ -163,9 +164,11 @@ void IndexResults::Conclude(bool has_failed, size_t missing_searches,
              " was opened on both versions",
          HowToComplete());
   }
-  if (missing_searches > 0) {
+  if (!missing_searches.empty()) {
     lack("searches",
-         std::to_string(missing_searches) + " of the searches in the file could not be compared",
+         std::to_string(missing_searches.size()) +
+             " of the searches in the file could not be compared: " +
+             rollout::Join(missing_searches, 20),
          std::string("correct them, or remove them from the file") +
              (plan_.IsOnCopy() ? "" : ". If they lack an index, " + HowToComplete()));
   }

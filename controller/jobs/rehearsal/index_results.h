@@ -41,7 +41,8 @@ class IndexResults {
 
   // Adds the other indexes and the verdict to the last message, which has the comparison.
   // `has_failed` says whether an earlier message had a finding that fails.
-  void Conclude(bool has_failed, size_t missing_searches, pb::RehearseResponse* last) const;
+  void Conclude(bool has_failed, const std::vector<std::string>& missing_searches,
+                pb::RehearseResponse* last) const;
 
  private:
   // One index of each kind that was not opened on both versions.

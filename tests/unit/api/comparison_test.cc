@@ -97,7 +97,7 @@ class ComparisonTest : public ::testing::Test {
     }
     result_ = comparison.Result();
     const pb::ComparedRequest& first = result_.searches(0);
-    return (comparison.MissingSearches() > 0
+    return (!comparison.MissingSearches().empty()
                 ? "MISSING"
                 : pb::ComparisonResult_Name(first.result()).substr(18)) +
            " " + first.text();
