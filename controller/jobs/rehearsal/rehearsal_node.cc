@@ -138,6 +138,12 @@ class RestRehearsalNode final : public RehearsalNode {
   }
 
   Status AddAlias(const std::string& index, const std::string& alias) override {
+    // A search of all indexes reads data streams, although their indexes are hidden.
+    DROVER_RETURN_IF_ERROR(Ask({.method = "PUT",
+                                .path = "/" + Escape(index) + "/_settings",
+                                .body = R"({"index.hidden":false})",
+                                .timeout = kLongest})
+                               .status());
     return Ask({.method = "PUT",
                 .path = "/" + Escape(index) + "/_alias/" + Escape(alias),
                 .timeout = kLongest})
