@@ -119,7 +119,10 @@ Status SavePage(RestClient& client, const std::string& saved, const json& descri
                 const json& hits) {
   const json& settings = At(described, {"settings", "index"});
   const std::string stream = Text(At(described, {"data_stream"}));
-  std::string lines;
+  std::string lines, write_alias;
+  for (const auto& [name, alias] : At(described, {"aliases"}).items()) {
+    if (Truth(At(alias, {"is_write_index"}))) write_alias = name;
+  }
   for (const json& hit : hits) {
     if (!hit.contains("_source")) return FailedPrecondition("it stores no _source");
     json target = {{"_index", stream.empty() ? At(hit, {"_index"}) : json(stream)},
@@ -130,8 +133,10 @@ Status SavePage(RestClient& client, const std::string& saved, const json& descri
     // The document's own ID can have the longest length that is allowed.
     const std::string id = std::to_string(std::hash<std::string>()(Dump(target))) + "-" +
                            Text(At(hit, {"_id"})).substr(0, 100);
-    lines += Dump({{"index", {{"_index", saved}, {"_id", id}}}}) + "\n" +
-             Dump({{"target", target}, {"document", hit["_source"]}}) + "\n";
+    lines +=
+        Dump({{"index", {{"_index", saved}, {"_id", id}}}}) + "\n" +
+        Dump({{"target", target}, {"write_alias", write_alias}, {"document", hit["_source"]}}) +
+        "\n";
   }
   DROVER_ASSIGN_OR_RETURN(const std::vector<json> results, SendBulk(client, lines));
   for (const json& result : results) {
@@ -175,8 +180,8 @@ class SavedWriter {
   Status WritePage(const json& hits) {
     std::string lines;
     for (const json& hit : hits) {
-      lines += Dump({{"create", At(hit, {"_source", "target"})}}) + "\n" +
-               Dump(At(hit, {"_source", "document"})) + "\n";
+      DROVER_ASSIGN_OR_RETURN(const json target, TargetOf(At(hit, {"_source"})));
+      lines += Dump({{"create", target}}) + "\n" + Dump(At(hit, {"_source", "document"})) + "\n";
     }
     DROVER_ASSIGN_OR_RETURN(const std::vector<json> results, SendBulk(client_, lines));
     std::string updates;
@@ -189,14 +194,33 @@ class SavedWriter {
       updates += update;
     }
     DROVER_ASSIGN_OR_RETURN(const std::vector<json> updated, SendBulk(client_, updates));
-    for (const json& result : updated) NoteResult(result);
+    for (const json& result : updated) {
+      NoteResult(result);
+      if (Text(At(result, {"result"})) == "updated") ++merged_;
+    }
     return OkStatus();
   }
 
+  [[nodiscard]] uint64_t merged() const { return merged_; }
   [[nodiscard]] uint64_t rejected() const { return rejected_; }
   [[nodiscard]] const std::string& first_reason() const { return first_reason_; }
 
  private:
+  // What a client has written through an alias must be found through the restored one.
+  StatusOr<json> TargetOf(const json& saved) {
+    json target = At(saved, {"target"});
+    const std::string alias = Text(At(saved, {"write_alias"}));
+    if (alias.empty()) return target;
+    if (!has_alias_.contains(alias)) {
+      DROVER_ASSIGN_OR_RETURN(
+          const json found,
+          SendJson(client_, "GET", "/_cat/aliases/" + Escape(alias) + "?h=alias&format=json"));
+      has_alias_[alias] = !found.empty();
+    }
+    if (has_alias_[alias]) target["_index"] = alias;
+    return target;
+  }
+
   // The reason of an error can quote the document, so only its type is kept.
   void NoteResult(const json& result) {
     if (!result.contains("error") || Integer(At(result, {"status"})) == kVersionConflict) return;
@@ -217,6 +241,7 @@ class SavedWriter {
       terms_[index] = At(state, {"metadata", "indices", index.c_str(), "primary_terms"});
     }
     json target = At(saved, {"target"});
+    target["_index"] = index;
     target.erase("pipeline");
     DROVER_ASSIGN_OR_RETURN(const json found, SendJson(client_, "POST", "/_mget?_source=false",
                                                        {{"docs", json::array({target})}}));
@@ -231,6 +256,8 @@ class SavedWriter {
 
   RestClient& client_;
   std::map<std::string, json> terms_;  // by index and shard
+  std::map<std::string, bool> has_alias_;
+  uint64_t merged_ = 0;
   uint64_t rejected_ = 0;
   std::string first_reason_;
 };
@@ -343,15 +370,19 @@ StatusOr<std::vector<std::string>> WriteSavedWrites(RestClient& client,
       const uint64_t count,
       ForEachPage(client, saved, [&writer](const json& hits) { return writer.WritePage(hits); }));
   const std::string what = "documents that clients wrote before the restore: ";
+  const std::string merged = writer.merged() == 0
+                                 ? ""
+                                 : "; merged into a restored document with the same ID: " +
+                                       std::to_string(writer.merged());
   if (writer.rejected() > 0) {
     return std::vector{what + std::to_string(writer.rejected()) + " of " + std::to_string(count) +
                        " were rejected, the first with " + writer.first_reason() + "; the index " +
-                       saved + " has them all"};
+                       saved + " has them all" + merged};
   }
   DROVER_RETURN_IF_ERROR(
       SendJson(client, "DELETE", "/" + Escape(saved) + "?ignore_unavailable=true").status());
   if (count == 0) return std::vector<std::string>();
-  return std::vector{what + std::to_string(count) + ", all kept"};
+  return std::vector{what + std::to_string(count) + ", all kept" + merged};
 }
 
 }  // namespace drover::opensearch

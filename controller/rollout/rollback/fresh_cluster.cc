@@ -128,7 +128,7 @@ std::string DescribeSavedWritesLeft(const Rollout& rollout, const ClusterObserva
   if (cluster != nullptr && std::ranges::count(cluster->indices, index, &IndexView::name) == 0)
     return "";
   return "what clients wrote before the restore is only in the index " + index +
-         (cluster == nullptr ? ", if that exists" : "") + "; a finished rollback writes it back";
+         (cluster == nullptr ? ", if that exists" : "");
 }
 
 bool AdvanceFreshCluster(Engine& e, bool has_just_held) {
