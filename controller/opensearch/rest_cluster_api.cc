@@ -145,7 +145,7 @@ class RestClusterApi final : public ClusterApi {
   }
   Status CloseIndex(const std::string& index) override {
     return Ask({.method = "POST",
-                .path = "/" + Escape(index) + "/_close",
+                .path = "/" + Escape(index) + "/_close?wait_for_active_shards=1",
                 .timeout = kFlushTimeout})
         .status();
   }
