@@ -5,6 +5,7 @@
 #include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
 #include "controller/rollout/planning/snapshots/unfinished_restore.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 
 namespace drover::attention {
 namespace {
@@ -178,8 +179,12 @@ void AddStuckCleanup(const pb::Rollout& rollout, Time now, Result* result) {
 
 void AddChangedSettings(const State& state, const pb::Rollout& rollout, Result* result) {
   if (rollout.changed_settings().empty()) return;
-  const ItemText text = TextOf(rollout, " settings", "has not restored the cluster settings",
-                               "shards may stay unassigned: " + rollout.changed_settings());
+  const bool holds_writes =
+      rollout.changed_settings().find(drover::rollout::kThrottleSettings) != std::string::npos;
+  const ItemText text =
+      TextOf(rollout, " settings", "has not restored the cluster settings",
+             (holds_writes ? "clients cannot create indexes: " : "shards may stay unassigned: ") +
+                 rollout.changed_settings());
   if (state.closed.contains(text.subject)) return;
   const Time since = ToTime(rollout.has_ended_at() ? rollout.ended_at() : rollout.wait().since());
   const bool confirmed =

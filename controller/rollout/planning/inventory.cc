@@ -4,6 +4,7 @@
 #include <tuple>
 #include "common/base/secret_names.h"
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 
 namespace drover::rollout {
 namespace {
@@ -24,6 +25,7 @@ InventorySection ListSettings(const ClusterObservation& cluster) {
     section.objects[SettingObject(name)] = Checksum(value);
   }
   for (const auto& [name, value] : cluster.transient_settings) {
+    if (name.starts_with(kThrottleSettings) && value == WriteHoldValue(name)) continue;
     section.objects["transient " + SettingObject(name)] = Checksum(value);
   }
   return section;

@@ -26,8 +26,12 @@ std::string DocumentsInWords(uint64_t count) {
 
 uint64_t DocumentsAdded(const Inventory& before, const Inventory& now) {
   uint64_t added = 0;
+  const std::vector<std::string> closed = ClosedIndices(before);
   for (const auto& [index, count] : now.documents) {
-    if (!IsUserIndex(index)) continue;
+    // A closed index had no count to compare with.
+    if (!IsUserIndex(index) ||
+        (std::ranges::count(closed, index) > 0 && !IsNewerThan(before, now, index)))
+      continue;
     const bool has_grown = before.documents.contains(index) && !IsNewerThan(before, now, index);
     added += count - std::min(count, has_grown ? before.documents.at(index) : 0);
   }
@@ -93,7 +97,11 @@ std::string UnnamedLoss(const Inventory& expected, const Inventory& now, bool is
     loss += "; about " + DocumentsInWords(added) + " so far, and any updates and deletions";
   }
   std::vector<std::string> closed = ClosedIndices(now);
-  for (const std::string& index : ClosedIndices(expected)) std::erase(closed, index);
+  for (const std::string& index : ClosedIndices(expected)) {
+    if (std::erase(closed, index) == 0 && now.documents.contains(index) &&
+        !IsNewerThan(expected, now, index))
+      closed.push_back(index);
+  }
   if (!closed.empty())
     loss += "; not counted: what was written to the closed index " + Join(closed);
   if (!CompareSection(kSettingSection, expected, now).error.empty())

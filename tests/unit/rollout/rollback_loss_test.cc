@@ -4,6 +4,7 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/snapshot_loss.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/undo_runs.h"
 
@@ -272,6 +273,16 @@ TEST(LossTest, APluginsBookkeepingIsNoWriteButAnEditOfItsObjectsIs) {
   EXPECT_EQ(WrittenSince(of_earlier_release, cluster), 0U);
   EXPECT_EQ(FindLostWrites(of_earlier_release, cluster).value_or(LostWrites()).not_compared,
             "ISM policy");
+}
+
+TEST(LossTest, AnIndexThatWasOpenedSinceTheSnapshotIsNamedButNotCounted) {
+  Inventory before, now;
+  before.sections[kIndexSection].objects[IndexObject("old")] = "closed";
+  before.documents = {{"logs", 5}};
+  now.documents = {{"logs", 7}, {"old", 3000}};
+  EXPECT_THAT(UnnamedLoss(before, now, true),
+              HasSubstr("about 2 documents so far, and any updates and deletions; not counted: "
+                        "what was written to the closed index old"));
 }
 
 TEST(LossTest, ANewIndexThatIsClosedOrRedIsALossOfUnknownSize) {
