@@ -24,7 +24,8 @@ class LongTest(RehearsalCase):
         self.call("PUT", "/_cluster/settings", {"persistent": {"compatibility.override_main_response_version": True}})
         self.call("PUT", "/rare", CODES)
         bulk(self.client, "rare", [*((str(i), {"n": i}) for i in range(50)), ("last", {"code": "K-1"})])
-        self.call("PUT", "/dated", {"mappings": {"properties": {"at": {"type": "date", "format": "epoch_second"}, "iso": {"type": "date"}}}})
+        dates = {"at": {"type": "date", "format": "epoch_second"}, "iso": {"type": "date"}}
+        self.call("PUT", "/dated", {"mappings": {"properties": dates}})
         bulk(self.client, "dated", [("1", {"at": 1700000000, "iso": "2024-01-01", "title": "lamp"}), ("2", {"title": "desk"})])
         lamp = {"match": {"title": "lamp"}}
         period = {"bool": {"must": lamp, "filter": {"range": {"at": {"gte": "now-40y", "lte": 1700000001}}}}}

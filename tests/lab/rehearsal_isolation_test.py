@@ -34,7 +34,8 @@ exec bash /tmp/entry.sh"""]
 
 class LongSharedFileTest(RehearsalCase):
     def live_state(self):
-        return [self.call("GET", path) for path in ("/_cluster/settings", "/_snapshot", "/_all/_settings", "/_cat/count?h=count&format=json")]
+        paths = ("/_cluster/settings", "/_snapshot", "/_all/_settings", "/_cat/count?h=count&format=json")
+        return [self.call("GET", path) for path in paths]
 
     def test_the_node_stays_out_and_one_that_joins_is_not_written_to(self):
         for version in (OLD, NEW):
@@ -60,7 +61,8 @@ class LongSharedFileTest(RehearsalCase):
         self.assertEqual((self.directory / "shared.yml").read_text(), SHARED)
 
         # This image writes its own file, and waits for the network that Drover denies it.
-        first = f"until [ -e /sys/class/net/eth0 ]; do sleep .2; done; mkdir /tmp/own; echo '{SHARED}node.roles: []' > /tmp/own/opensearch.yml"
+        first = "until [ -e /sys/class/net/eth0 ]; do sleep .2; done; mkdir /tmp/own; "
+        first += f"echo '{SHARED}node.roles: []' > /tmp/own/opensearch.yml"
         registry.tag(NEW, "vendor", "joins", entrypoint=vendor_entrypoint("/tmp/own", first, "^node.attr"))
         [network] = self.containers()["two"]["NetworkSettings"]["Networks"]
         image = images.reference("joins", "vendor")

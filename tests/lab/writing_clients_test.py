@@ -31,8 +31,8 @@ class ShipperCase(HealthCase):
         ending = " ".join(self.drover(*command, "--yes").split())
         shipper.await_progress()
         lost = {one: at for one, at in shipper.missing().items() if one not in before}
-        print(f"{' '.join(command)}: {time.time() - began:.0f} s, {len(lost)} lost, dropped: {collections.Counter(shipper.dropped)}\n{ending}",
-              file=sys.stderr)
+        dropped = collections.Counter(shipper.dropped)
+        print(f"{' '.join(command)}: {time.time() - began:.0f} s, {len(lost)} lost, dropped: {dropped}\n{ending}", file=sys.stderr)
         self.assertEqual([self.own_version(member) for member in self.spec.members], [version] * 3)
         self.assertEqual(self.spec.client.call("GET", "/_cluster/settings")["transient"], {})
         self.assertEqual(shipper.dropped, [])
