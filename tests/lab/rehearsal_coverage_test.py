@@ -2,6 +2,7 @@
 """A rehearsal passes only what it has compared, on the clusters that people have. Usage: rehearsal_coverage_test.py BIN [TEST...]"""
 
 import sys
+import time
 import unittest
 
 from drover_lab import check, hosts, images, registry, secured, settings, three_nodes
@@ -41,6 +42,23 @@ class LongTest(RehearsalCase):
                          ["DIFFERENT", "SAME", "SAME", "DIFFERENT", "NOT_COMPARED"])
         self.assertLessEqual({"write", "field code, wildcard K*"},
                              {one["name"] for one in results(answer, "DIFFERENT") if one["index"] == "rare"})
+
+    def test_data_streams_and_names_that_depend_on_the_time(self):
+        run(["install", "-d", "-o", "1000", self.directory / "snapshots"])
+        variables = ("discovery.type=single-node", "path.repo=/snapshots")
+        self.start(node("opensearch", images.reference(OLD), *variables, more="      - ./snapshots:/snapshots\n"))
+        self.await_cluster()
+        self.call("PUT", "/_index_template/events", {"index_patterns": ["events"], "data_stream": {}})
+        self.call("POST", "/events/_doc?refresh=true", {"@timestamp": "2024-01-01"})
+        self.call("PUT", "/%3Clogs-%7Bnow%2Fy%7D%3E", {"aliases": {"recent": {"filter": {"range": {"at": {"gte": "now-1h"}}}}}})
+        begin = int(time.time()) - 3600
+        bulk(self.client, "recent", [(str(i), {"at": time.strftime("%FT%TZ", time.gmtime(begin + i))}) for i in range(1200)])
+        self.call("PUT", "/_snapshot/backup", {"type": "fs", "settings": {"location": "/snapshots"}})
+        self.call("PUT", "/_snapshot/backup/one?wait_for_completion=true")
+        write_file(self.searches, "GET /_search?size=0\nGET /*/_count\nGET /<logs-{now/y}>/_count\nGET /recent/_count\n")
+        answer = self.rehearse(NEW, REFUSED, "--snapshot", "one", "--all-indices", "--searches", str(self.searches))
+        self.assertEqual([one["result"].removeprefix("COMPARISON_RESULT_") for one in answer["comparison"]["searches"][:4]],
+                         ["SAME", "SAME", "SAME", "NOT_COMPARED"], answer["comparison"]["searches"][:4])
 
     def test_the_snapshot_has_what_the_cluster_has(self):
         with exclusive():
