@@ -18,6 +18,8 @@ from single_host_test import NEW, OLD, PAUSED
 THREE = "3.8.0"
 # The shipper's writes in the five seconds between the last count and the stop.
 COUNTED_LATE = 80
+# See "a write to an alias" in docs/reference/limitations.md.
+HELD_FOR_AN_ALIAS = ("alias", 400, "invalid_index_name_exception")
 
 
 class ShipperCase(HealthCase):
@@ -35,7 +37,7 @@ class ShipperCase(HealthCase):
         print(f"{' '.join(command)}: {time.time() - began:.0f} s, {len(lost)} lost, dropped: {dropped}\n{ending}", file=sys.stderr)
         self.assertEqual([self.own_version(member) for member in self.spec.members], [version] * 3)
         self.assertEqual(self.spec.client.call("GET", "/_cluster/settings")["transient"], {})
-        self.assertEqual(shipper.dropped, [])
+        self.assertIn(shipper.dropped, ([], [HELD_FOR_AN_ALIAS]))
         return ending, len(lost)
 
     def assert_counted(self, ending, lost):
