@@ -18,26 +18,26 @@ from single_host_test import NEW, OLD, PAUSED
 THREE = "3.8.0"
 # The shipper's writes in the five seconds between the last count and the stop.
 COUNTED_LATE = 80
-# See "a write to an alias" in docs/reference/limitations.md.
-HELD_FOR_AN_ALIAS = ("alias", 400, "invalid_index_name_exception")
+# OpenSearch's answer to a write that reaches a node with data before its cluster has formed (docs/reference/limitations.md).
+ALIAS_BEFORE_ELECTION = ("alias", 400, "invalid_index_name_exception")
 
 
 class ShipperCase(HealthCase):
     def upgrade(self, version, *options, status=0):
         return self.finish(self.begin("upgrade", NAME, "--to", version, "--yes", *NO_TRIAL, *options), status)
 
-    def go_back(self, shipper, version, *command):
+    def go_back(self, shipper, version, *command, may_drop=()):
         """Returns its ending, and how many acknowledged documents it has lost."""
         shipper.await_progress()
         before, began = set(shipper.missing()), time.time()
         ending = " ".join(self.drover(*command, "--yes").split())
         shipper.await_progress()
         lost = {one: at for one, at in shipper.missing().items() if one not in before}
-        dropped = collections.Counter(shipper.dropped)
+        dropped = collections.Counter(answer for at, answer in shipper.dropped if at >= began)
         print(f"{' '.join(command)}: {time.time() - began:.0f} s, {len(lost)} lost, dropped: {dropped}\n{ending}", file=sys.stderr)
         self.assertEqual([self.own_version(member) for member in self.spec.members], [version] * 3)
         self.assertEqual(self.spec.client.call("GET", "/_cluster/settings")["transient"], {})
-        self.assertIn(shipper.dropped, ([], [HELD_FOR_AN_ALIAS]))
+        self.assertLessEqual(dropped, collections.Counter(may_drop))
         return ending, len(lost)
 
     def assert_counted(self, ending, lost):
@@ -73,8 +73,8 @@ class LongTest(ShipperCase):
             self.assertEqual(self.go_back(shipper, SECURED_OLD, "rollback", NAME, "--tier", "1", *NO_TRIAL)[1], 0)
             self.upgrade(NEW, "--strategy", "full", "--accept-downtime")
             shipper.day += 1
-            self.assert_counted(*self.go_back(shipper, SECURED_OLD, "rollback", NAME, "--tier", "2", *NO_TRIAL))
-            self.assert_counted(*self.go_back(shipper, NEW, "rollout", "revert", NAME))
+            for version, *command in ((SECURED_OLD, "rollback", NAME, "--tier", "2", *NO_TRIAL), (NEW, "rollout", "revert", NAME)):
+                self.assert_counted(*self.go_back(shipper, version, *command, may_drop=[ALIAS_BEFORE_ELECTION]))
             self.roll_back_from_the_snapshot(shipper, SECURED_OLD)
 
     def test_at_the_pause_of_a_major_upgrade(self):

@@ -20,7 +20,7 @@ class Shipper:
         self.client, self.day = client, 1
         self.stopped = threading.Event()
         self.acknowledged = {}  # ID -> time
-        self.dropped = []  # target, status and type of error
+        self.dropped = []  # time, and then the target, status and type of error
 
     def targets(self):
         return {"plain": "plain", "alias": "rolling", "stream": "stream", "daily": f"{DAILY}{self.day}"}
@@ -42,7 +42,7 @@ class Shipper:
             elif status == 429 or status >= 500:
                 again.append(one)
             else:
-                self.dropped.append((kind, status, item["create"]["error"]["type"]))
+                self.dropped.append((time.time(), (kind, status, item["create"]["error"]["type"])))
         return again
 
     def ship(self, kind):
