@@ -25,7 +25,7 @@ InventorySection ListSettings(const ClusterObservation& cluster) {
     section.objects[SettingObject(name)] = Checksum(value);
   }
   for (const auto& [name, value] : cluster.transient_settings) {
-    if (name.starts_with(kThrottleSettings) && value == WriteHoldValue(name)) continue;
+    if (IsWriteHoldSetting(name) && value == WriteHoldValue(name)) continue;
     section.objects["transient " + SettingObject(name)] = Checksum(value);
   }
   return section;
