@@ -66,6 +66,19 @@ std::string RecommendedByEnding(const std::string& output) {
   return first;
 }
 
+std::string RecommendedByRefusal(const std::string& output) {
+  for (const std::string& line : std::vector<std::string>(absl::StrSplit(output, '\n'))) {
+    if (!ListedCommand(line).empty()) return ListedCommand(line);
+  }
+  return "";
+}
+
+bool NamesTask(const std::string& output) {
+  return ShowsBlock(output) || absl::StrContains(output, "What to do") ||
+         absl::StrContains(output, "start it and drover-agent") ||
+         absl::StrContains(output, "needs a quorum first");
+}
+
 std::vector<std::string> RecommendedByStatus(const std::string& output) {
   std::vector<std::string> commands;
   bool has_command = false;

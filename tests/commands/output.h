@@ -19,6 +19,10 @@ std::vector<std::string> PrintedCommands(const std::string& output);
 std::string RecommendedByEnding(const std::string& output);
 // The first command below each item of `drover status`.
 std::vector<std::string> RecommendedByStatus(const std::string& output);
+// The first command that a refusal lists; empty if it has none.
+std::string RecommendedByRefusal(const std::string& output);
+// Whether a refusal tells the owner to do something outside Drover, as the remedy of a check does.
+bool NamesTask(const std::string& output);
 
 // The rest of the line after the first `label`; no value if there is none.
 std::optional<std::string> TextAfter(const std::string& output, const std::string& label);

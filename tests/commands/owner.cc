@@ -20,6 +20,7 @@ constexpr int kFailed = 4, kPaused = 5, kAborted = 7;
 constexpr Millis kBootTime = 15s;
 // No advice can know of a crash that is yet to come.
 constexpr Millis kCrashTime = 90s;
+constexpr Millis kLongestCommand = 1h;
 
 Site& AddShop(Fleet& fleet, const Sequence& sequence) {
   Site& site =
@@ -93,7 +94,10 @@ Owner::Owner(const Sequence& sequence)
 Result Owner::Run(const std::string& command, const std::function<bool()>& during) {
   ++commands;
   oracle.BeforeCommand();
-  Result result = drover.Drover(command.substr(command.find(' ')), during);
+  const Time limit = Now() + kLongestCommand;
+  Result result = drover.Drover(command.substr(command.find(' ')),
+                                [&] { return Now() < limit && (!during || during()); });
+  oracle.Judge(Rule::kWatching, Now() < limit, "`" + command + "` does not end");
   transcript +=
       "\n$ " + command + "\n" + result.output + "exit " + std::to_string(result.exit) + "\n";
   has_succeeded_ = oracle.AfterCommand(command, result);
@@ -122,7 +126,11 @@ const Result& Owner::Type(const std::string& command, const std::function<bool()
   }
   if (oracle.MissingDocuments() > 0 && site.cluster.HasManager() && !drover.IsWorking())
     Run("drover status", nullptr);
+  is_refused_advice_ = false;
   CompareAdvice();
+  if (StartsWithAny(command, {"drover status"}) ||
+      (StartsWithAny(command, {"drover repair"}) && IsRefusal(last_result.exit)))
+    JudgeWatching();
   return last_result;
 }
 
@@ -144,6 +152,16 @@ void Owner::CompareAdvice() {
     }
     oracle.Judge(Rule::kSameAdvice, command == recommended_,
                  absl::StrCat("status recommends `", command, "` after `", recommended_, "`"));
+  }
+  if (const auto open = drover.OpenRollout(site.name);
+      open && open->phase == rollout::Phase::kPaused && !recommended_.empty()) {
+    const std::string shown = TextAfter(drover.Drover(" rollout show " + site.name, nullptr).output,
+                                        "what you can do now\n")
+                                  .value_or("");
+    const std::string command = RecommendedByEnding(shown);
+    oracle.Judge(
+        Rule::kSameAdvice, command == recommended_ || OnlyShows(command),
+        absl::StrCat("rollout show recommends `", command, "` after `", recommended_, "`"));
   }
   if (!is_status && !oracle.violation().empty()) transcript += "\n$ drover status\n" + status;
   recommended_at_ = Now();
@@ -197,15 +215,48 @@ void Owner::Follow(const std::string& printed, const std::function<bool()>& duri
   if (!IsDetour(command) && !absl::StrContains(command, " --yes")) command += " --yes";
   // Advice is for the state in which it was given.
   const bool is_recommended = printed == recommended_ && Now() == recommended_at_;
+  const bool follows_refusal = IsRefusal(last_result.exit) && is_refused_advice_;
   const Result& result = Type(command, during);
-  if (is_recommended)
-    oracle.Judge(Rule::kAdvice, !IsRefusal(result.exit),
-                 "`" + printed + "` is recommended, and refused");
+  if (is_recommended) JudgeAdvice(printed, follows_refusal);
   oracle.Judge(Rule::kPrinted, result.exit != 1,
                "`" + printed + "` fails: " + result.output.substr(0, result.output.find('\n')));
   const std::vector<std::string> next = PrintedCommands(result.output);
   oracle.Judge(Rule::kPrinted, result.exit != 2 || next.empty() || next != std::vector{printed},
                "the refusal of `" + printed + "` leads only to itself");
+}
+
+void Owner::JudgeAdvice(const std::string& printed, bool follows_refusal) {
+  const bool is_refused = IsRefusal(last_result.exit);
+  oracle.Judge(Rule::kAdvice, !is_refused || !follows_refusal,
+               "`" + printed + "` is the second refusal in a row");
+  if (!is_refused) return;
+  if (NamesTask(last_result.output)) return recommended_.clear();
+  const std::string other = RecommendedByRefusal(last_result.output);
+  oracle.Judge(Rule::kAdvice, !other.empty() && other != printed,
+               "`" + printed + "` is recommended, and its refusal names nothing else");
+  is_refused_advice_ = true;
+  recommended_ = OnlyShows(other) ? "" : other;
+  recommended_at_ = Now();
+}
+
+void Owner::JudgeWatching() {
+  const auto open = drover.OpenRollout(site.name);
+  const auto is_stopped = [](const SimHost& host) { return host.Container().state != "running"; };
+  if (!open || site.cluster.HasManager() || std::ranges::none_of(site.hosts, is_stopped)) return;
+  // It does not count if Drover starts a node within that time.
+  const auto starts = [this] {
+    int count = 0;
+    for (const SimHost& host : site.hosts) count += host.changes().starts;
+    return count;
+  };
+  const int before = starts();
+  const std::vector<std::string> advice = PrintedCommands(last_result.output);
+  const bool only_watches = std::ranges::all_of(advice, [](const std::string& one) {
+    return StartsWithAny(one, {"drover rollout watch", "drover rollout show", "drover status"});
+  });
+  if (only_watches) drover.Pass(kCrashTime);
+  oracle.Judge(Rule::kWatching, !only_watches || starts() > before,
+               "search is down, and `" + last_command + "` only advises to watch");
 }
 
 void Owner::Heal() {
@@ -220,6 +271,7 @@ void Owner::Heal() {
 void Owner::FollowStatus() {
   Type("drover status");
   if (!recommended_.empty()) Follow(std::string(recommended_));
+  if (is_refused_advice_ && !recommended_.empty()) Follow(std::string(recommended_));
 }
 
 void Owner::EndFaults() {

@@ -43,9 +43,14 @@ class Owner {
   void CarryOut(const std::string& instruction);
   // After a command: finds what it recommends, and compares that with `drover status`.
   void CompareAdvice();
+  // After a recommended command.
+  void JudgeAdvice(const std::string& printed, bool follows_refusal);
+  // After `status`, or a refused repair.
+  void JudgeWatching();
 
   std::string recommended_;  // by the last command
   Time recommended_at_;
+  bool is_refused_advice_ = false;  // the last command
 
   std::vector<std::string> left_by_close_;  // requests that the owner has been told to send
   std::vector<std::string> printed_by_close_;
