@@ -26,16 +26,20 @@ Finding CheckSoleManager(const CheckInput& in, const std::string& name) {
                "to accept the downtime, add --accept-downtime; or run three cluster-manager nodes");
 }
 
+// OpenSearch never shrinks a voting configuration below three by itself.
+std::string RemoveVote(const std::string& escaped_id) {
+  return "POST _cluster/voting_config_exclusions?node_ids=" + escaped_id +
+         ", then DELETE _cluster/voting_config_exclusions?wait_for_removal=false";
+}
+
 // Of a node that was to vote from the cluster's first start on, and never did: the vote stays kept
 // for it, and is missed whenever another voter is away.
 Finding NeverCame(const std::string& name) {
   return Block("the voting configuration has a placeholder for " + name +
                    ", which was listed in cluster.initial_cluster_manager_nodes but never joined "
                    "as a cluster manager",
-               "start it as a cluster manager, or remove the placeholder: POST "
-               "_cluster/voting_config_exclusions?node_ids=%7Bbootstrap-placeholder%7D-" +
-                   UrlWord(name) +
-                   ", then DELETE _cluster/voting_config_exclusions?wait_for_removal=false");
+               "start it as a cluster manager, or remove the placeholder: " +
+                   RemoveVote("%7Bbootstrap-placeholder%7D-" + UrlWord(name)));
 }
 
 Finding RunP5(const CheckInput& in) {
@@ -53,8 +57,9 @@ Finding RunP5(const CheckInput& in) {
   for (const std::string& id : c.last_committed_config) {
     if (id.starts_with(kPlaceholder)) return NeverCame(id.substr(sizeof(kPlaceholder) - 1));
     if (c.NodeWithId(id) == nullptr) {
-      return Block("voter " + id + " is not in the cluster",
-                   "start that node, or wait until it has left the voting configuration");
+      return Block(
+          "voter " + id + " is not in the cluster",
+          "start that node; if it is gone for good, remove its vote: " + RemoveVote(UrlWord(id)));
     }
   }
   if (in.request.strategy == Strategy::kFull) {
