@@ -214,7 +214,7 @@ Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rol
 void TryTargetOfUpgrade(fleet::Agents& agents, rollout::Plan draft, const rollout::World& world,
                         const rollout::PlanRequest& request, RepairReport* report) {
   const std::vector<DiagnosedNode>& nodes = report->nodes;
-  if (report->plan || report->trials.empty() || !std::ranges::all_of(nodes, &DiagnosedNode::down) ||
+  if (report->plan || report->trials.empty() ||
       (request.final_version.empty() && request.image_pattern.empty()))
     return;
   rollout::PlanRequest upgrade;
@@ -232,8 +232,13 @@ void TryTargetOfUpgrade(fleet::Agents& agents, rollout::Plan draft, const rollou
   const std::optional<rollout::Version> target = rollout::ParseVersion(version);
   const bool was_tried = upgrade.image.empty() &&
                          std::ranges::count(report->trials, version, &RepairTrial::version) > 0;
+  // While the others serve every shard, a node on a newer patch can be rebuilt from them.
+  std::vector<DiagnosedNode> upgraded = nodes;
+  if (const auto others = rollout::LowestVersion(world.cluster);
+      others && target && IsSameMinor(*others, *target) && rollout::ServesEveryShard(world))
+    std::erase_if(upgraded, std::not_fn(&DiagnosedNode::down));
   if (!target || was_tried ||
-      !rollout::MayUpgradeInRepair(nodes, draft.spec, world, *target, draft.request))
+      !rollout::MayUpgradeInRepair(upgraded, draft.spec, world, *target, draft.request))
     return;
   draft.request.image = FillVersion(exact->request.image, version);
   PlanIfAllStart(agents, draft, world, {*target}, *target, report);
