@@ -105,6 +105,8 @@ std::optional<Advice> AdviceForRunningNode(const DiagnosedNode& node, const Clus
     return Advice{node.name + " needs a restart, because " + FullHeapRemedy(where) + ", then run:",
                   RestartCommand(spec)};
   }
+  if (world.cluster_fault == AccessFault::kNoManager && !IsFirstElectionOver(spec, world))
+    return Advice{"Nodes are starting. Wait for them, and then:", "drover status " + spec.name};
   if (world.cluster_fault == AccessFault::kNoManager)
     return AdviceForLostQuorum(node, node.facts().log);
   const std::optional<ContainerView>& container = node.service.container;
