@@ -2,7 +2,7 @@
 drover_room(drover_convert
   SOURCES
     convert/actions.cc
-    convert/common.cc convert/costs.cc convert/next_commands.cc convert/next_steps.cc rollouts/current_steps.cc
+    convert/common.cc convert/costs.cc convert/next_commands.cc convert/next_steps.cc
     convert/drain.cc
     convert/host.cc
     convert/plan_promises.cc

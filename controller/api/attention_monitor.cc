@@ -9,12 +9,12 @@
 #include "common/base/log.h"
 #include "controller/api/campaigns/campaign_view.h"
 #include "controller/api/convert/convert.h"
-#include "controller/api/rollouts/current_steps.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/targets.h"
 #include "controller/jobs/controllers.h"
 #include "controller/jobs/file_downgrade.h"
 #include "controller/rollout/phases/interrupting.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 
 namespace drover::api {
 namespace {
@@ -51,14 +51,6 @@ void DropServicesThatRun(fleet::FleetAdmin& fleet, pb::Rollout* rollout) {
 
 bool IsRunningRollout(const rollout::Rollout& rollout) {
   return !HasEnded(rollout.phase) && rollout.phase != rollout::Phase::kPaused;
-}
-
-void FindStepsOfCluster(const jobs::Parts& parts, attention::Cluster* cluster) {
-  cluster->next_steps.Clear();
-  if (!cluster->sample || !attention::NeedsOwnSteps(*cluster)) return;
-  const std::string& versions = cluster->sample->version;  // "2.19.1, 2.19.4"
-  cluster->next_steps =
-      StepsOfCluster(parts, cluster->spec.name, versions.substr(0, versions.find(',')));
 }
 
 Status ReadRejectedPatch(store::RolloutStore& store, const std::string& name,
@@ -156,6 +148,10 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
     const rollout::Plan& plan = *rollouts.front().plan;
     cluster->is_request_refused =
         WaitsFor(rollouts.front().wait, rollout::WaitKind::kRefusedRequest);
+    cluster->holds_writes =
+        std::ranges::any_of(rollouts.front().cleanup.settings(), [](const auto& setting) {
+          return setting.changed && rollout::IsWriteHoldSetting(setting.name);
+        });
     cluster->documents =
         HasEnded(rollouts.front().phase) ? rollouts.front().summary.documents.value_or(0) : 0;
     if (cluster->rollouts.empty() || cluster->rollouts.front().id() != rollouts.front().id.str())
@@ -180,22 +176,34 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
   }
   cluster->rollouts.clear();
   cluster->lost_hosts.clear();
-  cluster->has_changing_steps = std::ranges::any_of(rollouts, HasChangingSteps);
+  DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory history,
+                          rollouts.empty() || IsRunningRollout(rollouts.front())
+                              ? rollout::UpgradeHistory(rollouts)
+                              : driver::LoadHistory(*parts_.rollouts, name));
+  recorded_steps_[name] = FindRecordedSteps(history, /*is_ending=*/false);
   for (rollout::Rollout& rollout : rollouts) {
     pb::Rollout view;
-    // Nothing has come after the newest one.
-    const std::string start = driver::HistoryStartOf(rollout);
-    StatusOr<rollout::UpgradeHistory> history = NotFound(start);
-    if (!IsRunningRollout(rollout) && start != rollouts.front().id.str())
-      history = driver::LoadHistory(*parts_.rollouts, name, start);
-    ToProto(rollout, parts_.clock->Now(), &view, history.ok() ? &*history : nullptr);
-    UpdateNextSteps(parts_, rollout, &view);
+    ToProto(rollout, parts_.clock->Now(), &view, &history);
     for (const std::string& host : rollout.lost_hosts)
       cluster->lost_hosts[host] += AdviseOnLostHost(rollout, host);
     view.clear_checks();
     cluster->rollouts.push_back(view);  // a copy does not keep the memory of the checks
   }
+  Advise(cluster);
   return OkStatus();
+}
+
+void AttentionMonitor::Advise(attention::Cluster* cluster) {
+  const rollout::ClusterSpec& spec = cluster->spec;
+  const RecordedSteps& recorded = recorded_steps_[spec.name];
+  rollout::ClusterCondition condition = rollout::ReportedCondition(
+      spec, driver::ReportedWorld(*parts_.agents, spec, "").hosts, parts_.clock->Now());
+  if (const auto& sample = cluster->sample) {
+    condition.is_search_down = sample->health.empty();
+    condition.has_node_starting = attention::HasNodeStarting(*sample);
+    condition.newest_of_mixed_versions = attention::NewestOfMixedVersions(*sample);
+  }
+  cluster->next_steps = spec.service ? recorded.steps : NextSteps(spec, recorded, condition);
 }
 
 void AttentionMonitor::KeepCampaign(const campaign::Campaign& campaign) {
@@ -237,7 +245,6 @@ Status AttentionMonitor::ReadChanges() {
   for (auto& [name, cluster] : state_.clusters) {
     if (changes.clusters.contains(name) || HasRunningRollout(cluster)) {
       DROVER_RETURN_IF_ERROR(ReadRollouts(name, &cluster));
-      FindStepsOfCluster(parts_, &cluster);
     }
   }
   for (const auto& [id, campaign] : state_.campaigns) {
@@ -380,11 +387,10 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   }
   if (!is_current() && (!ReadClusters().ok() || !is_current())) return;
   attention::Cluster& known = state_.clusters.at(cluster.spec.name);
-  if ((changed || known.has_changing_steps) && !ReadRollouts(cluster.spec.name, &known).ok())
-    return;
+  if (changed && !ReadRollouts(cluster.spec.name, &known).ok()) return;
   known.file_downgrade = downgrade;
   known.sample = attention::NextSample(known, seen, parts_.clock->Now());
-  FindStepsOfCluster(parts_, &known);
+  Advise(&known);
   known.dashboards_faults = rollout::FindDashboardsFaults(cluster.spec, world);
   if (!seen.version().empty())
     known.dashboards = rollout::FindDashboardsMismatches(cluster.spec, world);

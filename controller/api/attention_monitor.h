@@ -10,6 +10,7 @@
 
 #include "common/base/executor.h"
 #include "controller/api/control_server.h"
+#include "controller/api/convert/next_steps.h"
 #include "controller/attention/evaluate.h"
 #include "controller/jobs/cluster_looks.h"
 
@@ -55,6 +56,7 @@ class AttentionMonitor {
   Status Load();
   Status ReadChanges();
   Status ReadClusters();
+  void Advise(attention::Cluster* cluster);
   Status ReadRollouts(const std::string& name, attention::Cluster* cluster);
   Status ReadCampaign(const std::string& id);
   void KeepCampaign(const campaign::Campaign& campaign);
@@ -68,6 +70,7 @@ class AttentionMonitor {
   store::AttentionStore* const store_;  // may be null
 
   std::mutex mutex_;
+  std::map<std::string, RecordedSteps> recorded_steps_;  // by cluster
   attention::State state_;
   bool loaded_ = false;
   std::optional<driver::SubscriptionId> subscription_;

@@ -78,15 +78,6 @@ std::string DescribeNodes(const Cluster& cluster, const Sample& sample) {
                           : "; missing: " + NearestInWords({missing.begin(), missing.end()}, ""));
 }
 
-std::string NewestVersionIn(const Sample& sample) {
-  std::istringstream versions(sample.version);  // "2.19.1, 2.19.4"
-  std::string newest;
-  for (std::string one; std::getline(versions >> std::ws, one, ',');) {
-    if (rollout::ParseVersion(one) >= rollout::ParseVersion(newest)) newest = one;
-  }
-  return newest;
-}
-
 // Whether a missing node has no container, or no enrolled host.
 bool MayBeRetired(const State& state, const Sample& sample) {
   return std::ranges::any_of(sample.ailing, [&state](const AilingNode& node) {
@@ -124,14 +115,12 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
   } else {
     text.summary += " runs mixed versions";
     text.reason = sample.version;
-    if (!cluster.spec.service)
-      text.command = printed::Upgrade(cluster.spec.name, NewestVersionIn(sample));
-    text.next_steps = cluster.next_steps;
     severity = pb::SEVERITY_WARNING;
   }
-  if (!cluster.spec.service && sample.fault != pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS &&
-      !is_refused && !lacks_file)
-    AdviseOnCluster(state, cluster, &text);
+  if (!cluster.spec.service && !is_refused && !lacks_file) {
+    text.command = printed::Diagnose(cluster.spec.name);
+    text.next_steps = cluster.next_steps;
+  }
   if (sample.fault == pb::ATTENTION_KIND_CLUSTER_NODE_MISSING &&
       !rollout::IsOnLocalHost(cluster.spec) && MayBeRetired(state, sample) &&
       std::ranges::count(text.next_steps, printed::UpdateCluster(cluster.spec.name),
@@ -145,7 +134,6 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.reason = "rollout " + cluster.rollouts.front().id() + " planned a downtime of " +
                   FormatDuration(cluster.expected_downtime) + "; " + text.reason;
     text.command = "drover rollout show " + cluster.rollouts.front().id();
-    text.next_steps = cluster.next_steps;
   }
   if ((!IsConfirmed(sample) && !overdue) || agents_pending) severity = pb::SEVERITY_UNKNOWN;
   AddItem(sample.fault, severity, text, sample.since, result).add_clusters(cluster.spec.name);
@@ -258,6 +246,15 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
 }
 
 }  // namespace
+
+std::string NewestOfMixedVersions(const Sample& sample) {
+  std::istringstream versions(sample.version);  // "2.19.1, 2.19.4"
+  std::string newest;
+  for (std::string one; std::getline(versions >> std::ws, one, ',');) {
+    if (rollout::ParseVersion(one) >= rollout::ParseVersion(newest)) newest = one;
+  }
+  return IsMixed(sample) ? newest : "";
+}
 
 bool IsRestartingNodes(const Cluster& cluster) {
   return std::ranges::any_of(cluster.rollouts, [](const pb::Rollout& rollout) {

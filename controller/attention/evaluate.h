@@ -28,9 +28,9 @@ std::string SortKey(const pb::AttentionItem& item);
 Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now);
 bool HealthCheckIsDue(const Cluster& cluster, Millis interval, Time now);
 
-// Whether Cluster::next_steps has to be found. That reads its history, which an outage of a whole
-// fleet must not do at each health check.
-bool NeedsOwnSteps(const Cluster& cluster);
+bool HasNodeStarting(const Sample& sample);
+// Empty unless the nodes run several versions.
+std::string NewestOfMixedVersions(const Sample& sample);
 
 // A campaign retries busy and unreachable clusters. The problem lasts until a retry succeeds.
 void ContinueWait(const pb::CampaignCluster& before, pb::CampaignCluster* row);

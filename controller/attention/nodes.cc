@@ -78,10 +78,6 @@ bool HasCrashedSinceUpgrade(const Cluster& cluster, const AilingNode& node) {
          cluster.rollouts.front().state() == pb::ROLLOUT_STATE_SUCCEEDED;
 }
 
-std::string IfImageIsAtFault(const Cluster& cluster) {
-  return "\nIf its image is at fault: " + rollout::RestartCommand(cluster.spec, "IMAGE");
-}
-
 ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const AilingNode& node) {
   const std::string& name = cluster.spec.name;
   const std::string who = name + ": " + NodeLabel(cluster, node) + " ";
@@ -101,7 +97,8 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
   }
   if (!WasRestartedAfterCrash(node) || cluster.rollouts.empty()) return text;
   const pb::Rollout& last = cluster.rollouts.front();
-  if (node.health.restarts() > 1 && last.has_ended_at()) text.reason += IfImageIsAtFault(cluster);
+  if (node.health.restarts() > 1 && last.has_ended_at())
+    text.reason += "\nIf its image is at fault: " + rollout::RestartCommand(cluster.spec, "IMAGE");
   if (!HasCrashedSinceUpgrade(cluster, node)) return text;
   const uint32_t crashes = node.health.restarts();
   text.summary = who + "has crashed " + Times(std::max(crashes, 1U)) + " since the upgrade to " +
@@ -161,57 +158,9 @@ std::string DescribeVerdicts(const Cluster& cluster, const Sample& sample) {
   return text;
 }
 
-bool NeedsOwnSteps(const Cluster& cluster) {
-  if (!cluster.sample) return false;
-  const Sample& sample = *cluster.sample;
-  const bool has_fault = sample.fault != pb::ATTENTION_KIND_UNSPECIFIED;
-  // An open rollout has the steps, but its cleanup may wait for a repair.
-  if (!cluster.rollouts.empty() && !cluster.rollouts.front().has_ended_at())
-    return has_fault && cluster.rollouts.front().state() == pb::ROLLOUT_STATE_RESTORING;
-  const auto has_crashed = [&cluster](const AilingNode& node) {
-    return (WasRestartedAfterCrash(node) || Is(node, health::State::kFailed)) &&
-           ProgressOf(cluster, node) != nullptr;
-  };
-  return (has_fault && cluster.has_changing_steps) ||
-         sample.fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS ||
-         std::ranges::any_of(sample.ailing, has_crashed);
-}
-
-void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text) {
-  // A repair would find no node to start.
-  const bool is_only_red = cluster.sample &&
-                           cluster.sample->fault == pb::ATTENTION_KIND_CLUSTER_RED &&
-                           CountMissingNodes(cluster, *cluster.sample) == 0;
-  const auto is_starting = [](const AilingNode& node) {
-    return Is(node, health::State::kStarting);
-  };
-  const bool is_only_starting = cluster.sample && !cluster.sample->ailing.empty() &&
-                                std::ranges::all_of(cluster.sample->ailing, is_starting);
-  text->command = is_only_red || is_only_starting ? printed::Diagnose(cluster.spec.name)
-                                                  : printed::Repair(cluster.spec.name);
-  // The item of that host says what to do.
-  const auto is_gone = [&cluster](const Host& host) {
-    return !host.connected &&
-           std::ranges::count(cluster.spec.members, host.name, &rollout::MemberSpec::host) > 0;
-  };
-  if (std::ranges::any_of(state.hosts, is_gone)) text->command.clear();
-  text->next_steps = cluster.next_steps;
-  if (cluster.rollouts.empty() || !cluster.sample) return;
-  const pb::Rollout& last = cluster.rollouts.front();
-  if (!last.has_ended_at() && text->next_steps.empty()) text->next_steps = last.next_steps();
-  // Another repair would start the same image, and the cleanup of a restart waits for the node
-  // without a limit.
-  const auto has_failed_again = [&](const AilingNode& node) {
-    return Is(node, health::State::kFailed) && ProgressOf(cluster, node) != nullptr &&
-           !HasOwnItem(cluster, node);
-  };
-  const bool has_no_other_step = last.repair() ? text->next_steps.empty()
-                                               : last.kind() == pb::ROLLOUT_KIND_RESTART &&
-                                                     last.state() == pb::ROLLOUT_STATE_RESTORING;
-  const bool has_gone_back = last.state() == pb::ROLLOUT_STATE_ROLLED_BACK;
-  if ((has_no_other_step || has_gone_back) &&
-      std::ranges::any_of(cluster.sample->ailing, has_failed_again))
-    text->reason += IfImageIsAtFault(cluster);
+bool HasNodeStarting(const Sample& sample) {
+  return std::ranges::any_of(
+      sample.ailing, [](const AilingNode& node) { return Is(node, health::State::kStarting); });
 }
 
 void AddUnhealthyNodes(const State& state, const Cluster& cluster, const Sample& sample,

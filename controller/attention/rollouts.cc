@@ -5,7 +5,6 @@
 #include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
 #include "controller/rollout/planning/snapshots/unfinished_restore.h"
-#include "controller/rollout/planning/snapshots/write_hold.h"
 
 namespace drover::attention {
 namespace {
@@ -43,16 +42,6 @@ std::vector<const pb::Hold*> OwnHolds(const pb::Rollout& rollout) {
   return holds;
 }
 
-// The rollout has not seen that. Its offer of a rollback describes the nodes as it left them.
-bool WasUpgradedByHand(const Cluster& cluster, const pb::Rollout& rollout) {
-  return rollout.kind() == pb::ROLLOUT_KIND_UPGRADE &&
-         rollout.from_version() != rollout.to_version() &&
-         HasReached(cluster, rollout.to_version(), ToTime(rollout.wait().since())) &&
-         std::ranges::any_of(rollout.members(), [&rollout](const pb::MemberProgress& node) {
-           return node.version() != rollout.to_version();
-         });
-}
-
 void AddPause(const Cluster& cluster, const pb::Rollout& rollout, Result* result) {
   std::vector<std::string> reasons;
   const pb::Hold* approval = nullptr;
@@ -79,14 +68,7 @@ void AddPause(const Cluster& cluster, const pb::Rollout& rollout, Result* result
         " in batch " + std::to_string(rollout.batch()) + " of " + std::to_string(rollout.batches());
   }
   ItemText text = TextOf(rollout, "", predicate, Joined(reasons, "; "));
-  text.next_steps = rollout.next_steps();
-  if (WasUpgradedByHand(cluster, rollout)) {
-    text.reason += "\nSince then, every node has been started on " + cluster.sample->version + ".";
-    for (pb::Action& step : text.next_steps) {
-      if (step.purpose() == pb::ACTION_PURPOSE_ROLL_BACK)
-        step.set_cost("may lose writes; its plan counts them");
-    }
-  }
+  text.next_steps = cluster.next_steps;
   AddItem(kind, severity, text, ToTime(rollout.wait().since()), result);
 }
 
@@ -95,7 +77,7 @@ void AddFailure(const State& state, const Cluster& cluster, const pb::Rollout& r
   const bool refused = rollout.refusal() != pb::ERROR_REASON_UNSPECIFIED;
   ItemText text =
       TextOf(rollout, "", refused ? "was refused and changed nothing" : "failed", rollout.reason());
-  text.next_steps = rollout.next_steps();
+  text.next_steps = cluster.next_steps;
   if (state.closed.contains(text.subject)) return;
   // If it failed after its last node, the version proves nothing.
   const bool nodes_left = std::ranges::any_of(rollout.members(), [](const auto& node) {
@@ -177,10 +159,9 @@ void AddStuckCleanup(const pb::Rollout& rollout, Time now, Result* result) {
           result);
 }
 
-void AddChangedSettings(const State& state, const pb::Rollout& rollout, Result* result) {
+void AddChangedSettings(const State& state, const pb::Rollout& rollout, bool holds_writes,
+                        Result* result) {
   if (rollout.changed_settings().empty()) return;
-  const bool holds_writes =
-      rollout.changed_settings().find(drover::rollout::kThrottleSettings) != std::string::npos;
   const ItemText text =
       TextOf(rollout, " settings", "has not restored the cluster settings",
              (holds_writes ? "clients cannot create indexes: " : "shards may stay unassigned: ") +
@@ -233,10 +214,7 @@ void AddUnfinishedRestore(const State& state, const Cluster& cluster, Result* re
   ItemText shown{text.subject, cluster.spec.name + ": " + text.problem,
                  "rollback " + restore->rollback + " has replaced its data", text.finish,
                  restore->has_ended ? pb::ACTION_PURPOSE_ROLL_BACK : pb::ACTION_PURPOSE_CONTINUE};
-  for (const pb::Rollout& rollout : cluster.rollouts) {
-    if (rollout.id() == restore->rollback && !restore->has_ended)
-      shown.next_steps = rollout.next_steps();
-  }
+  if (!restore->has_ended) shown.next_steps = cluster.next_steps;
   if (shown.next_steps.empty()) shown.reason += "; " + text.choices;
   auto& item =
       AddItem(pb::ATTENTION_KIND_ROLLOUT_PROBLEM, pb::SEVERITY_CRITICAL, shown, Time(), result);
@@ -256,7 +234,7 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
   if (rollout.state() == pb::ROLLOUT_STATE_RESTORING) AddStuckCleanup(rollout, state.now, result);
   if (rollout.state() == pb::ROLLOUT_STATE_FAILED) AddFailure(state, cluster, rollout, result);
   if (paused || rollout.has_ended_at()) {
-    AddChangedSettings(state, rollout, result);
+    AddChangedSettings(state, rollout, cluster.holds_writes, result);
   } else {
     if (!AddLongOutage(cluster, rollout, state.now, result))
       AddLateWait(rollout, state.now, result);

@@ -45,9 +45,6 @@ std::optional<Time> LastStop(const pb::Rollout& rollout);
 bool DowntimeIsOverdue(const Cluster& cluster, Time now);
 // Whether the rollout has stopped the node, and not seen it return.
 bool IsDown(const pb::MemberProgress& node);
-// The command for a cluster whose nodes do not work: a next step of its open or unfinished rollout,
-// or else a repair.
-void AdviseOnCluster(const State& state, const Cluster& cluster, ItemText* text);
 
 // "ROLLOUT_KIND_UPGRADE" → "upgrade": without the first two words, in lower case.
 std::string EnumWord(const std::string& name);

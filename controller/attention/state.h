@@ -58,18 +58,18 @@ struct Cluster {
   std::optional<Sample> sample;
   // The newest rollout first, then any older one that is still open.
   std::vector<pb::Rollout> rollouts;
-  // What the route advises for the fault in `sample`. Empty: the usual command for that fault.
+  // Every item about its nodes or its newest rollout recommends these.
   google::protobuf::RepeatedPtrField<pb::Action> next_steps;
-  bool has_changing_steps = false;  // so each health check reads its rollouts again
   std::map<std::string, std::string>
       lost_hosts;          // → what its running rollout advises; may be empty
   uint64_t documents = 0;  // at the end of the newest rollout, if it has counted them
   bool is_empty = false;   // at a later health check
   // Not while a rollback or a revert runs.
   std::optional<rollout::UnfinishedRestore> unfinished_restore;
-  bool is_request_refused = false;          // the newest rollout waits to send it again
-  bool downtime_planned = false;            // by the newest rollout
-  Millis expected_downtime{};               // by its plan
+  bool is_request_refused = false;  // the newest rollout waits to send it again
+  bool holds_writes = false;      // the newest rollout has yet to let clients create indexes again
+  bool downtime_planned = false;  // by the newest rollout
+  Millis expected_downtime{};     // by its plan
   std::optional<std::string> newest_patch;  // as in pb::Cluster
   // The newest patch release that has failed on it or was rolled back, and by which rollout.
   std::string rejected_patch, rejected_by;

@@ -175,11 +175,13 @@ drover_room(drover_rollout
     rollback/deleted_backups.cc
     gate/booting_node.cc
     rollback/choice.cc
+    route/advice.cc
     route/descriptions.cc
     route/next_request.cc
     route/route.cc
     route/same_request.cc
     route/situation.cc
+    route/image_choice.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
 # Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.

@@ -114,7 +114,7 @@ Handler ClusterService::PlanRepair() {
             parts_.coordinator->PlanRepair(request, question.diagnose_only(), caller.name);
         if (!report.ok()) return rpc::ToGrpc(report.status());
         RepairToProto(*report, answer);
-        for (const pb::Action& step : NextStepsOf(parts_, caller, report->next_steps_of))
+        for (const pb::Action& step : ChoicesOf(parts_, request.cluster, report->route))
           AdviceToProto(AdviceFor(step), answer->add_advice());
         return grpc::Status(grpc::Status::OK);
       });

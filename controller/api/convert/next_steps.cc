@@ -6,24 +6,20 @@
 
 #include "common/base/local_state.h"
 #include "common/base/printed_commands.h"
-#include "common/base/words.h"
+#include "common/base/quoting.h"
 #include "controller/api/convert/actions.h"
 #include "controller/api/convert/costs.h"
 #include "controller/rollout/holds.h"
-#include "controller/rollout/planning/versions/releases.h"
+#include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/route/next_request.h"
-#include "controller/rollout/route/route.h"
 
 namespace drover::api {
 namespace {
 
 namespace pb = drover::control::v1;
-using rollout::NodeSituation;
 using rollout::Plan;
 using rollout::PlanRequest;
 using rollout::Rollout;
-using rollout::RouteStep;
-using rollout::Situation;
 
 struct Candidate {
   pb::Action action;
@@ -125,212 +121,13 @@ std::vector<Candidate> CandidatesOf(const Rollout& rollout, const rollout::Upgra
   return steps;
 }
 
-// Perhaps only after the end of that upgrade.
-bool HasFailedOnImageOf(const Rollout& upgrade, const NodeSituation& node) {
-  return (node.has_failed || node.has_crashed) && upgrade.plan->ChangesVersion() &&
-         NewImageRan(upgrade) &&
-         std::ranges::count(upgrade.plan->members, node.image, &rollout::PlannedMember::to_image) >
-             0;
+pb::Action ActionFor(const PlanRequest& request) {
+  if (request.repair)
+    return MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To start the nodes.", CommandFor(request));
+  const bool goes_back = request.kind == rollout::Kind::kRollback;
+  return MakeAction(goes_back ? pb::ACTION_PURPOSE_ROLL_BACK : pb::ACTION_PURPOSE_CONTINUE,
+                    goes_back ? "Goes back." : "Goes on.", CommandFor(request));
 }
-
-class Adviser {
- public:
-  explicit Adviser(const Situation& now) : now_(now) {}
-
-  // Without `may_refer`, it does not pass on to the steps of another rollout.
-  void AddStepsOf(const Rollout& rollout, bool may_refer) {
-    std::vector<Candidate> candidates =
-        CandidatesOf(rollout, now_.history, ActionsOf(rollout, now_.history));
-    if (NeedsRepairFirst(rollout)) {
-      Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To start the nodes.",
-                     printed::Repair(now_.cluster), CostOfRepair(rollout)));
-      std::erase_if(candidates, [](const Candidate& one) {
-        return one.action.purpose() != pb::ACTION_PURPOSE_ROLL_BACK;
-      });
-    }
-    for (const Candidate& one : candidates) {
-      if (!one.request) {
-        Add(one.action);
-        continue;
-      }
-      const rollout::Route route = FindRoute(now_, *one.request, "");
-      if (route.step == RouteStep::kDecision) {
-        AddChoices(route, *one.request, may_refer);
-      } else if (WouldFailCheck(rollout, one, route)) {
-        AddUpgradeToNewest(*one.request);
-      } else if (route.step != RouteStep::kNone) {
-        Add(one.action, *one.request);
-      }
-    }
-  }
-
-  void AddStepsOfCluster() {
-    const PlanRequest repair = rollout::RepairRequest(now_.cluster);
-    const Rollout* rollback =
-        now_.emptied ? now_.history->Find(now_.emptied->rollback) : now_.half_replaced;
-    if (const Rollout* first = now_.open != nullptr ? now_.open : rollback)
-      return AddStepsOf(*first, /*may_refer=*/true);
-    const rollout::Route route = FindRoute(now_, repair, "");
-    const bool needs_decision = route.step == RouteStep::kDecision;
-    const bool is_mixed = now_.Oldest() != now_.Newest();
-    const std::vector<Rollout>& all = now_.history->rollouts();
-    // Its ending has given the last advice.
-    if (const Rollout* newest = all.empty() ? nullptr : &all.front();
-        newest != nullptr &&
-        (HasStoppedShort(*newest) ? needs_decision || is_mixed || IsAtFault(*newest) ||
-                                        std::ranges::any_of(now_.nodes, &NodeSituation::is_down)
-                                  : HasCrashedSince(*newest)))
-      AddStepsOf(*newest, /*may_refer=*/true);
-    if (!steps_.empty()) return;
-    if (needs_decision) return AddChoices(route, repair, /*may_refer=*/true);
-    if (now_.upgrade != nullptr && HasStoppedShort(*now_.upgrade) &&
-        (is_mixed || IsAtFault(*now_.upgrade)))
-      AddStepsOf(*now_.upgrade, /*may_refer=*/true);
-    PlanRequest upgrade;
-    upgrade.cluster = now_.cluster;
-    if (steps_.empty() && is_mixed && std::ranges::none_of(now_.nodes, &NodeSituation::is_down))
-      AddUpgradeToNewest(upgrade);
-  }
-
-  ActionList Take() { return std::move(steps_); }
-
- private:
-  [[nodiscard]] bool IsAtFault(const Rollout& upgrade) const {
-    return std::ranges::any_of(now_.nodes, [&upgrade](const NodeSituation& node) {
-      return HasFailedOnImageOf(upgrade, node);
-    });
-  }
-
-  // A check has refused that image before, no node can be downgraded, and a restart needs nodes of
-  // one version.
-  [[nodiscard]] bool WouldFailCheck(const Rollout& rollout, const Candidate& one,
-                                    const rollout::Route& route) const {
-    if (!one.request || !now_.Newest() || one.action.purpose() == pb::ACTION_PURPOSE_ROLL_BACK)
-      return false;
-    if (rollout.refused == rollout::Refused::kCheck && !one.request->image.empty()) return true;
-    if (route.step != RouteStep::kPlan) return false;
-    if (one.request->kind == rollout::Kind::kRestart) return now_.Oldest() != now_.Newest();
-    const auto target = rollout::ParseVersion(one.request->to_version);
-    return target && target < now_.Newest();
-  }
-
-  // A node that has only exited gets a repair, which finds out why.
-  [[nodiscard]] bool HasCrashedSince(const Rollout& upgrade) const {
-    return upgrade.phase == rollout::Phase::kSucceeded && IsAtFault(upgrade) &&
-           std::ranges::any_of(now_.nodes, &NodeSituation::has_crashed);
-  }
-
-  void AddUpgradeToNewest(PlanRequest request) {
-    request.to_version = now_.Newest().value_or(rollout::Version()).ToString();
-    request.kind = rollout::Kind::kUpgrade;
-    request.members.clear();
-    request.image.clear();
-    const bool all_have_it = now_.open != nullptr && now_.Oldest() == now_.Newest();
-    Add(MakeAction(all_have_it ? pb::ACTION_PURPOSE_CONTINUE : pb::ACTION_PURPOSE_UPGRADE_REMAINING,
-                   "Goes on with the newest version that a node has run.", ""),
-        request);
-  }
-
-  void AddChoices(const rollout::Route& decision, const PlanRequest& request, bool may_refer) {
-    if (!decision.lost_host.empty()) AddHostSteps(decision.lost_host);
-    if (!decision.newer_version.empty()) AddUpgradeToNewest(request);
-    const Rollout* other = now_.history->Find(decision.choices_of);
-    if (other != nullptr && may_refer) AddStepsOf(*other, /*may_refer=*/false);
-  }
-
-  // A check would block its plan, and no command of Drover's can change that. The check says more.
-  [[nodiscard]] std::string OwnersTaskBefore(const PlanRequest& request) const {
-    if (request.kind == rollout::Kind::kRollback ||
-        FindRoute(now_, request, "").step != RouteStep::kPlan)
-      return "";
-    if (std::ranges::any_of(now_.nodes, &NodeSituation::has_older_file))
-      return "To see which file to correct first.";
-    const bool lacks_backup = !now_.has_repository && !request.own_backup;
-    return lacks_backup && now_.Oldest() != now_.Newest() ? "To choose a backup first." : "";
-  }
-
-  // A version alone does not say what becomes of a tag such as 2.19.4-s3.
-  void Add(pb::Action step, PlanRequest request) {
-    const bool has_suffix = std::ranges::any_of(now_.nodes, [](const NodeSituation& node) {
-      const auto tag = rollout::ParseVersionTag(node.image);
-      return tag && !tag->suffix.empty();
-    });
-    const auto target = rollout::ParseVersion(request.to_version);
-    const auto upgraded = std::ranges::find_if(now_.nodes, [&target](const NodeSituation& node) {
-      return node.version == target && rollout::VersionOfTag(node.image) == target;
-    });
-    if (has_suffix && target && upgraded != now_.nodes.end() && request.image.empty() &&
-        !request.from_files)
-      request.image = upgraded->image;
-    const auto has_owners_build = [&target](const NodeSituation& node) {
-      return target && node.version == target && !node.is_down && !node.has_crashed &&
-             node.planned != nullptr && node.image != node.planned->to_image &&
-             node.image != node.planned->from_image && node.image == node.file_image;
-    };
-    // It works, so the one that has failed must not replace it.
-    if (const auto fixed = std::ranges::find_if(now_.nodes, has_owners_build);
-        fixed != now_.nodes.end() && step.purpose() == pb::ACTION_PURPOSE_RETRY &&
-        !request.from_files) {
-      request.image = fixed->image;
-      step = MakeAction(pb::ACTION_PURPOSE_CONTINUE, "Goes on with the image that runs.", "");
-    }
-    if (request.kind == rollout::Kind::kRollback &&
-        step.purpose() == pb::ACTION_PURPOSE_ROLL_BACK && now_.upgrade != nullptr &&
-        now_.rollback == rollout::RollbackMethod::kUnknown)
-      step.set_cost(CostOfRollback(*now_.upgrade, rollout::RollbackMethod::kUnknown));
-    if (const std::string task = OwnersTaskBefore(request); !task.empty())
-      Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, task, CommandFor(request) + " --dry-run"));
-    step.set_command(CommandFor(request));
-    Add(step);
-  }
-
-  void Add(const pb::Action& step) {
-    if (std::ranges::count(steps_, step.command(), &pb::Action::command) == 0) *steps_.Add() = step;
-  }
-
-  // Search comes back sooner that way than by another attempt at the rollout.
-  [[nodiscard]] bool NeedsRepairFirst(const Rollout& rollout) const {
-    const auto needs_start = [&](const NodeSituation& node) {
-      const auto has_installed_it = [&node](const Rollout& one) {
-        return HasFailedOnImageOf(one, node);
-      };
-      const bool crashes_since_upgrade =
-          node.has_crashed && std::ranges::any_of(now_.history->rollouts(), has_installed_it);
-      return node.is_down && !crashes_since_upgrade && !HasFailedOnImageOf(rollout, node);
-    };
-    // The route of a rollback starts them.
-    const bool is_rolling_back = now_.emptied || (rollout.plan->undo && !rollout.plan->Reverts() &&
-                                                  !HasEnded(rollout.phase));
-    return !is_rolling_back && !rollout.plan->request.repair && now_.half_replaced == nullptr &&
-           std::ranges::any_of(now_.nodes, needs_start) &&
-           FindRoute(now_, rollout::RepairRequest(now_.cluster), "").step == RouteStep::kRepair;
-  }
-
-  [[nodiscard]] std::string CostOfRepair(const Rollout& rollout) const {
-    std::vector<std::string> costs;
-    if (now_.open != nullptr) costs.emplace_back("ends the open rollout");
-    // A cluster that is down starts on one version.
-    if (!now_.answers && rollout.plan->ChangesVersion() && NewImageRan(rollout) &&
-        !std::ranges::all_of(rollout.members, &rollout::MemberState::NewImageRan))
-      costs.emplace_back("may upgrade the other nodes, so a later rollback would lose writes");
-    return Joined(costs, ", and ");
-  }
-
-  void AddHostSteps(const std::string& host) {
-    const bool is_enrolled = std::ranges::any_of(now_.nodes, [&host](const NodeSituation& node) {
-      return node.member.host == host && node.is_enrolled;
-    });
-    if (is_enrolled)
-      Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To see whether " + host + " is back.",
-                     "drover host show " + ShellWord(host)));
-    if (now_.nodes.size() == 1 || host == kLocalHost) return;
-    Add(MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "If " + host + " is gone for good.",
-                   is_enrolled ? printed::RevokeHost(host) : printed::UpdateCluster(now_.cluster)));
-  }
-
-  const Situation& now_;
-  ActionList steps_;
-};
 
 }  // namespace
 
@@ -341,16 +138,76 @@ ActionList NextSteps(const Rollout& rollout, const rollout::UpgradeHistory* hist
   return steps;
 }
 
-ActionList NextSteps(const Rollout& rollout, const Situation& now) {
-  Adviser adviser(now);
-  adviser.AddStepsOf(rollout, /*may_refer=*/true);
-  return adviser.Take();
+RecordedSteps FindRecordedSteps(const rollout::UpgradeHistory& history, bool is_ending) {
+  using enum rollout::RollbackMethod;
+  const rollout::LastWork work = FindLastWork(history);
+  if (work.rollout == nullptr) return {};
+  RecordedSteps recorded{work.progress,
+                         NextSteps(*work.rollout, &history, ActionsOf(*work.rollout, &history))};
+  for (pb::Action& step : recorded.steps) {
+    if (is_ending || step.purpose() != pb::ACTION_PURPOSE_ROLL_BACK) continue;
+    const Rollout* upgrade = history.LastUpgrade();
+    const auto choice = ChooseRollback(history, upgrade == nullptr ? "" : upgrade->id.str(), 0);
+    if (!choice.ok() || choice->method == kReplicas || choice->method == kNothingToReplace)
+      step = MakeAction(step.purpose(), "Goes back.", step.command(),
+                        "first shows its plan, which says whether it loses writes");
+  }
+  return recorded;
 }
 
-ActionList NextSteps(const Situation& now) {
-  Adviser adviser(now);
-  adviser.AddStepsOfCluster();
-  return adviser.Take();
+ActionList NextSteps(const rollout::ClusterSpec& spec, const RecordedSteps& recorded,
+                     const rollout::ClusterCondition& condition) {
+  ActionList steps;
+  const auto add = [&steps](const std::string& text, const std::string& command) {
+    *steps.Add() = MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, text, command);
+  };
+  const std::string& host = condition.lost_host;
+  switch (ChooseAdvice(recorded.progress, condition)) {
+    case rollout::Advised::kHost:
+      if (condition.is_enrolled)
+        add("To see whether " + host + " is back.", "drover host show " + ShellWord(host));
+      if (spec.members.size() > 1 && host != kLocalHost)
+        add("If " + host + " is gone for good.",
+            condition.is_enrolled ? printed::RevokeHost(host) : printed::UpdateCluster(spec.name));
+      break;
+    case rollout::Advised::kWait:
+      add("Wait for the nodes that are starting, and then.", "drover status " + spec.name);
+      break;
+    case rollout::Advised::kRepair:
+      *steps.Add() = ActionFor(rollout::RepairRequest(spec.name));
+      break;
+    case rollout::Advised::kLastWork:
+      return recorded.steps;
+    case rollout::Advised::kOneVersion:
+      *steps.Add() = MakeAction(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the other nodes.",
+                                printed::Upgrade(spec.name, condition.newest_of_mixed_versions));
+      break;
+    case rollout::Advised::kNothing:
+      break;
+  }
+  return steps;
+}
+
+ActionList ChoicesOf(const rollout::Route& decision, const rollout::UpgradeHistory& history) {
+  std::vector<PlanRequest> open = decision.choices;
+  ActionList steps, others;
+  const Rollout* rollout = history.Find(decision.choices_of);
+  for (const Candidate& one :
+       rollout == nullptr ? std::vector<Candidate>()
+                          : CandidatesOf(*rollout, &history, ActionsOf(*rollout, &history))) {
+    const auto is_it = [&one](const PlanRequest& request) {
+      return request.kind == one.request->kind && request.repair == one.request->repair &&
+             request.to_version == one.request->to_version && request.image == one.request->image;
+    };
+    if (!one.request) *others.Add() = one.action;
+    if (one.request && std::erase_if(open, is_it) > 0) *steps.Add() = one.action;
+  }
+  // The route's own choices fit what it has observed, so they come first.
+  ActionList all;
+  for (const PlanRequest& request : open) *all.Add() = ActionFor(request);
+  all.MergeFrom(steps);
+  all.MergeFrom(others);
+  return all;
 }
 
 }  // namespace drover::api

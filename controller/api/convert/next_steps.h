@@ -1,11 +1,12 @@
 // The commands that endings, attention items, refusals and the web UI recommend. See
-// docs/adr/2027-01-01-the-route-chooses-the-advice.md.
+// docs/adr/2027-01-04-advice-names-the-goal.md.
 #ifndef DROVER_CONTROLLER_API_CONVERT_NEXT_STEPS_H_
 #define DROVER_CONTROLLER_API_CONVERT_NEXT_STEPS_H_
 
 #include <vector>
 
-#include "controller/rollout/route/situation.h"
+#include "controller/rollout/route/advice.h"
+#include "controller/rollout/route/route.h"
 #include "drover/control/v1/rollout.pb.h"
 
 namespace drover::api {
@@ -17,17 +18,20 @@ using ActionList = google::protobuf::RepeatedPtrField<control::v1::Action>;
 ActionList NextSteps(const rollout::Rollout& rollout, const rollout::UpgradeHistory* history,
                      const std::vector<control::v1::Action>& actions);
 
-// The same for a rollout that has stopped short of its target, corrected by what the route would
-// answer to each command now.
-ActionList NextSteps(const rollout::Rollout& rollout, const rollout::Situation& now);
+// What the history contributes to the advice. It changes only with a rollout.
+struct RecordedSteps {
+  rollout::Progress progress = rollout::Progress::kNothing;
+  ActionList steps = {};
+};
 
-// For a cluster with mixed versions, or with nodes that do not serve. Empty if a repair comes next.
-ActionList NextSteps(const rollout::Situation& now);
+// Only an ending may promise that a rollback loses nothing: the owner may change the nodes later.
+RecordedSteps FindRecordedSteps(const rollout::UpgradeHistory& history, bool is_ending);
 
-inline bool HasStoppedShort(const rollout::Rollout& rollout) {
-  using enum rollout::Phase;
-  return rollout.phase == kPaused || rollout.phase == kFailed || rollout.phase == kAborted;
-}
+// Empty if there is nothing to recommend.
+ActionList NextSteps(const rollout::ClusterSpec& spec, const RecordedSteps& recorded,
+                     const rollout::ClusterCondition& condition);
+
+ActionList ChoicesOf(const rollout::Route& decision, const rollout::UpgradeHistory& history);
 
 }  // namespace drover::api
 

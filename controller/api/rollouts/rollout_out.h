@@ -5,9 +5,10 @@
 #include <string>
 
 #include "controller/api/convert/convert.h"
-#include "controller/api/rollouts/current_steps.h"
+#include "controller/api/convert/next_steps.h"
 #include "controller/api/server/authorize.h"
 #include "controller/driver/find_rollout.h"
+#include "controller/driver/targets.h"
 #include "controller/jobs/parts.h"
 
 namespace drover::api {
@@ -26,26 +27,34 @@ inline void ShowTo(const Caller& caller, const rollout::Rollout& rollout, Time n
   }
 }
 
-// The same, without the commands that other rollouts of its cluster rule out.
+// The same, without the commands that other rollouts of its cluster rule out. The newest one gets
+// the cluster's next steps, unless it has reached its target.
 inline void ShowWithHistory(const jobs::Parts& parts, const Caller& caller,
                             const rollout::Rollout& rollout, pb::Rollout* out) {
   if (!HasEnded(rollout.phase) && rollout.phase != rollout::Phase::kPaused)
     return ShowTo(caller, rollout, parts.clock->Now(), out);
-  const auto history = driver::LoadHistory(*parts.rollouts, rollout.plan->spec.name,
-                                           driver::HistoryStartOf(rollout));
+  const std::string& cluster = rollout.plan->spec.name;
+  const bool is_unfinished = HasStoppedShort(rollout) || rollout.plan->request.repair;
+  const auto history = driver::LoadHistory(*parts.rollouts, cluster,
+                                           is_unfinished ? "" : driver::HistoryStartOf(rollout));
   ShowTo(caller, rollout, parts.clock->Now(), out, history.ok() ? &*history : nullptr);
-  UpdateNextSteps(parts, rollout, out);
+  const auto spec = parts.coordinator->AppliedFile(cluster);
+  if (!is_unfinished || !spec || spec->service || !history.ok() || history->rollouts().empty() ||
+      history->rollouts().front().id != rollout.id)
+    return;
+  ActionList steps = NextSteps(
+      *spec, FindRecordedSteps(*history, /*is_ending=*/true),
+      rollout::ReportedCondition(*spec, driver::ReportedWorld(*parts.agents, *spec, "").hosts,
+                                 parts.clock->Now()));
+  if (HasStoppedShort(rollout) || !steps.empty()) *out->mutable_next_steps() = std::move(steps);
 }
 
-// None if `id` is empty.
-inline google::protobuf::RepeatedPtrField<pb::Action> NextStepsOf(const jobs::Parts& parts,
-                                                                  const Caller& caller,
-                                                                  const std::string& id) {
-  pb::Rollout shown;
-  if (id.empty()) return {};
-  if (const auto rollout = parts.coordinator->Get(id); rollout.ok())
-    ShowWithHistory(parts, caller, *rollout, &shown);
-  return shown.next_steps();
+// None if the history cannot be read.
+inline ActionList ChoicesOf(const jobs::Parts& parts, const std::string& cluster,
+                            const rollout::Route& route) {
+  if (route.step != rollout::RouteStep::kDecision) return {};
+  const auto history = driver::LoadHistory(*parts.rollouts, cluster);
+  return history.ok() ? ChoicesOf(route, *history) : ActionList();
 }
 
 }  // namespace drover::api

@@ -109,7 +109,7 @@ Status FindRouteFor(const jobs::Parts& parts, const Caller& caller,
   response->set_image(route.image);
   response->set_adopt(route.adopt);
   response->mutable_members()->Add(route.members.begin(), route.members.end());
-  *response->mutable_choices() = NextStepsOf(parts, caller, route.choices_of);
+  *response->mutable_choices() = ChoicesOf(parts, goal.cluster, route);
   if (route.rollout.empty()) return OkStatus();
   DROVER_ASSIGN_OR_RETURN(const auto open, parts.coordinator->Get(route.rollout));
   ShowWithHistory(parts, caller, open, response->mutable_rollout());

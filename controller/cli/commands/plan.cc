@@ -56,6 +56,7 @@ Exit Adopt(Session& session, const PlanArgs& args) {
 
 PlanArgs OnRoute(PlanArgs args, const v1::FindRouteResponse& route) {
   args.ends = route.rollout().id();
+  if (!route.image().empty()) args.image = route.image();
   if (route.to_version().empty()) return args;
   args.to = route.to_version();
   args.image = route.image();

@@ -12,6 +12,7 @@
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/member_grid.h"
 #include "controller/cli/render/service_names.h"
+#include "controller/cli/render/short/short_ending.h"
 #include "controller/cli/render/text.h"
 #include "controller/cli/render/verdict.h"
 
@@ -265,6 +266,10 @@ Lines NextCommands(const v1::Rollout& rollout, const View& view) {
   out.emplace_back("what you can do now");
   const bool recommends =
       rollout.state() == v1::ROLLOUT_STATE_PAUSED || rollout.state() == v1::ROLLOUT_STATE_FAILED;
+  // An older controller has no next steps, and lists its choice first.
+  const bool is_chosen = recommends && !rollout.next_steps().empty();
+  if (is_chosen) Append(out, RenderNextSteps(rollout.next_steps(), view));
+  const size_t first_other = is_chosen ? 0 : 1;
   std::vector<std::string> commands, last;
   for (int i = 0; i < rollout.next_commands_size(); ++i) {
     const v1::ActionPurpose purpose = PurposeOfNextCommand(rollout, i);
@@ -274,8 +279,9 @@ Lines NextCommands(const v1::Rollout& rollout, const View& view) {
   }
   commands.insert(commands.end(), last.begin(), last.end());
   for (size_t i = 0; i < commands.size(); ++i) {
-    if (recommends && i == 1) out.emplace_back("other options", Tone::kDim);
-    AppendWrapped(out, commands[i], 2, recommends && i > 0 ? Tone::kDim : Tone::kBold, view);
+    if (recommends && i == first_other) out.emplace_back("other options", Tone::kDim);
+    AppendWrapped(out, commands[i], 2, recommends && i >= first_other ? Tone::kDim : Tone::kBold,
+                  view);
   }
   return out;
 }

@@ -247,7 +247,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
       report.Advise({route.text, is_decision ? ""
                                              : printed::Repair(request.cluster) +
                                                    (route.needs_continue ? " --continue" : "")});
-      report.next_steps_of = route.choices_of;
+      report.route = route;
       return report;
     }
   }

@@ -8,6 +8,7 @@
 
 #include "controller/rollout/repair/advice.h"
 #include "controller/rollout/rollout.h"
+#include "controller/rollout/route/route.h"
 
 namespace drover::driver {
 
@@ -31,7 +32,7 @@ struct RepairReport {
   std::optional<rollout::Plan> plan;
   std::vector<rollout::CheckResult> checks;
   std::vector<VolumeNeed> volume_needs;
-  std::string next_steps_of;  // a rollout whose next steps apply instead of a repair
+  rollout::Route route;  // if it is a decision, its choices apply instead of a repair
 
   // Adds it to `advice` or to `afterwards`, unless that list has it already.
   enum class When { kNow, kAfterwards };

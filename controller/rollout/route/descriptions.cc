@@ -40,6 +40,30 @@ std::string DescribeWaitOf(const Rollout& open) {
   return DescribeOpenRollout(open) + (wait ? " It waits for " + wait->reason + "." : "");
 }
 
+std::string DescribeLostHosts(const Situation& now) {
+  std::vector<std::string> hosts;
+  size_t nodes = 0;
+  for (const NodeSituation& node : now.nodes) {
+    const std::string& host = node.member.host;
+    if (!node.is_enrolled) {
+      return "Host " + host + " is not enrolled. If it is gone for good, remove its nodes with " +
+             printed::UpdateCluster(now.cluster);
+    }
+    nodes += node.has_agent ? 0 : 1;
+    if (!node.has_agent && std::ranges::count(hosts, host) == 0) hosts.push_back(host);
+  }
+  const std::string text =
+      hosts.size() == 1 ? "The agent of host " + hosts.front() + " is not connected. "
+                        : "The agents of hosts " + ListInWords(hosts) + " are not connected. ";
+  if (!now.answers && 2 * nodes >= now.nodes.size()) {
+    return text + "The cluster needs a quorum first, so start " + ListInWords(hosts) +
+           " and drover-agent there.";
+  }
+  return text + "Decide whether " + (hosts.size() == 1 ? "the host" : hosts.front()) +
+         " comes back. If it does, start it and drover-agent. If it is gone for good, " +
+         printed::HowToRetire(now.cluster, hosts.front());
+}
+
 std::string DescribeNothingToRollBack(const Situation& now) {
   if (const Rollout* attempt = now.EndedAttempt()) {
     return "The upgrade to " + attempt->plan->Target() +

@@ -17,6 +17,7 @@ std::string DescribeOpenRollout(const Rollout& open);
 // The same, and what it waits for.
 std::string DescribeWaitOf(const Rollout& open);
 
+std::string DescribeLostHosts(const Situation& now);
 std::string DescribeNothingToRollBack(const Situation& now);
 
 }  // namespace drover::rollout

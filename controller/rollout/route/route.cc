@@ -6,12 +6,13 @@
 #include "common/base/printed_commands.h"
 #include "common/base/version_range.h"
 #include "common/base/words.h"
-#include "common/health/node_verdict.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/route/advice.h"
 #include "controller/rollout/route/descriptions.h"
+#include "controller/rollout/route/image_choice.h"
 #include "controller/rollout/route/next_request.h"
 #include "controller/rollout/route/same_request.h"
 #include "controller/rollout/route/situation.h"
@@ -32,6 +33,9 @@ class Router {
     if (const auto held = Held()) return *held;
     if (IsSame() && CanResume()) return Resume();
     if (const auto gone = HostsGone()) return *gone;
+    if (const std::string image = WorkingImage(s_, request_);
+        !image.empty() && image != request_.image)
+      return WithImage(image);
     const Nodes down = Where(&NodeSituation::is_down);
     if (const auto decision = ChoiceOfData(down)) return *decision;
     if (down.empty() && HasReachedTarget()) return open_ == nullptr ? Route() : Abort();
@@ -81,18 +85,20 @@ class Router {
   }
 
   [[nodiscard]] Route Repair() const {
-    if (IsWorking())
-      return IsSame() ? AwaitOpenRollout() : Decide(DescribeWaitOf(*open_), OpenId());
+    if (IsWorking()) {
+      const bool is_needed = !s_.answers && !StoppedByOthers().empty();
+      return IsSame() || is_needed ? AwaitOpenRollout() : Decide(DescribeWaitOf(*open_), OpenId());
+    }
     if (const auto gone = HostsGone()) return *gone;
     if (IsSame()) return CanResume() ? Resume() : EndingOpen({.step = RouteStep::kRepair});
-    const Nodes failed = Where([this](const auto& node) { return HasFailedOnUpgrade(node); });
+    const Nodes failed = Where([this](const auto& node) { return HasFailedOnUpgrade(s_, node); });
     if (open_ == nullptr && failed.empty()) return {.step = RouteStep::kRepair};
     const Nodes stopped = Where([this](const NodeSituation& node) {
       const bool is_kept_down = node.progress != nullptr && AwaitsRollout(node) &&
                                 node.progress->return_step != ReturnStep::kRestored &&
                                 HasPlannedImages(node) &&
                                 (open_->plan->StopsAll() || node.progress->failure);
-      return node.is_down && !node.has_failed && !is_kept_down && !HasFailedOnUpgrade(node);
+      return node.is_down && !node.has_failed && !is_kept_down && !HasFailedOnUpgrade(s_, node);
     });
     if (!stopped.empty() && !Held() && s_.half_replaced == nullptr) {
       Route route = StartFirst(stopped, /*may_replace=*/false);
@@ -105,11 +111,14 @@ class Router {
               .to_version = failed.front()->version.value_or(Version()).ToString()};
     if (!failed.empty()) {
       return Decide(failed.front()->name + " has failed on " + failed.front()->image +
-                        ", so a repair does not start that image again.",
+                        ", so a repair does not start that image again." +
+                        OtherBuild(s_, *s_.upgrade),
                     open_ == nullptr ? s_.upgrade->id.str() : OpenId());
     }
     const bool all_serve = s_.answers && Where(&NodeSituation::is_down).empty();
-    return Decide((all_serve ? "Every node serves. " : "") + DescribeOpen(), OpenId());
+    return Decide(
+        (all_serve ? "Every node serves. " : "") + DescribeOpen() + OtherBuild(s_, *open_),
+        OpenId());
   }
 
  private:
@@ -133,20 +142,23 @@ class Router {
   [[nodiscard]] bool AwaitsRollout(const NodeSituation& node) const {
     const MemberState* state = node.progress;
     if (state == nullptr || state->skipped || state->step == MemberStep::kDone) return false;
-    // The inspection before a command records this, but none precedes advice.
-    const bool is_found_down = open_->phase == Phase::kPaused && open_->plan->ChangesVersion() &&
-                               IsUnfinished(*state) && node.is_down && !node.has_failed;
-    return state->node.stopped() || is_found_down || (state->failure && !HasReturned(*open_));
+    return state->node.stopped() || (state->failure && !HasReturned(*open_));
   }
 
-  // A cleanup may wait without end for a node that is down, so a new plan can take it over.
+  [[nodiscard]] Nodes StoppedByOthers() const {
+    return Where([this](const NodeSituation& node) {
+      return node.is_down && !node.has_failed && !AwaitsRollout(node);
+    });
+  }
+
+  // A cleanup needs the cluster, so it never keeps a command from starting nodes: a new plan takes
+  // it over. A pause after a failure comes by itself.
   [[nodiscard]] bool IsWorking() const {
     if (open_ == nullptr || open_->phase == Phase::kPaused) return false;
-    const auto blocks_cleanup = [this](const NodeSituation& node) {
-      return node.has_failed || (node.is_down && !s_.answers && !AwaitsRollout(node));
-    };
-    return IsPausing(*open_) || !CanAsk(*open_, Request::kHandOver).ok() ||
-           std::ranges::none_of(s_.nodes, blocks_cleanup);
+    const bool needs_nodes =
+        (!s_.answers && !StoppedByOthers().empty()) ||
+        (!IsPausing(*open_) && std::ranges::any_of(s_.nodes, &NodeSituation::has_failed));
+    return !needs_nodes || !CanAsk(*open_, Request::kHandOver).ok();
   }
 
   [[nodiscard]] std::string DescribeOpen() const { return DescribeOpenRollout(*open_); }
@@ -158,18 +170,17 @@ class Router {
 
   [[nodiscard]] Route AwaitOpenRollout() const {
     const bool is_ending = open_->phase == Phase::kRestoring || PauseAsked(*open_);
-    const Nodes stopped = Where([this](const NodeSituation& node) {
-      return node.is_down && !node.has_failed && !AwaitsRollout(node);
-    });
+    const Nodes stopped = StoppedByOthers();
     const bool is_same = IsSame();
     // The revocation of a lost host has asked for the pause, and the owner now wants to go on.
-    const bool only_follows =
-        is_ending ? open_->lost_hosts.empty() : stopped.empty() && !NeedsNewWaiver();
+    const bool only_follows = is_ending ? open_->lost_hosts.empty()
+                                        : stopped.empty() && !NeedsNewWaiver(*open_, request_);
     if (is_same && open_->phase != Phase::kRestoring && only_follows)
       return {.step = RouteStep::kAttach, .text = DescribeOpen()};
     if (open_->plan->request.drain) return *Held();
     const bool is_repair = open_->plan->request.repair;
-    if (!is_same && !is_ending && !is_repair && request_.kind != Kind::kRollback)
+    if (!is_same && !is_ending && !is_repair && request_.kind != Kind::kRollback &&
+        !request_.repair)
       return Decide(DescribeOpen() + " It has to finish or pause first.", OpenId());
     const bool only_waits = is_ending || is_repair;
     return {.step = only_waits ? RouteStep::kAttach : RouteStep::kPause,
@@ -191,19 +202,8 @@ class Router {
   }
 
   [[nodiscard]] std::optional<Route> HostsGone() const {
-    const Nodes gone = Where(std::not_fn(&NodeSituation::has_agent));
-    if (gone.empty()) return std::nullopt;
-    const std::string& host = gone.front()->member.host;
-    Route route = Decide(
-        gone.front()->is_enrolled
-            ? "The agent of host " + host +
-                  " is not connected. Decide whether the host comes back. If it does, start it and "
-                  "drover-agent. If it is gone for good, " +
-                  printed::HowToRetire(s_.cluster, host)
-            : "Host " + host + " is not enrolled. If it is gone for good, remove its nodes with " +
-                  printed::UpdateCluster(s_.cluster));
-    route.lost_host = host;
-    return route;
+    if (std::ranges::all_of(s_.nodes, &NodeSituation::has_agent)) return std::nullopt;
+    return Decide(DescribeLostHosts(s_));
   }
 
   [[nodiscard]] std::optional<Route> ChoiceOfData(const Nodes& down) const {
@@ -225,26 +225,27 @@ class Router {
                              request_.to_version + " cannot open its data. ";
     if (s_.RollbackReplacesData() && s_.upgrade->plan->from_version == request_.to_version)
       return Decide(text + "Only a rollback leads back.", s_.upgrade->id.str());
-    if (newer.size() == s_.nodes.size() && down.empty()) return std::nullopt;  // for P8
+    if (open_ == nullptr && newer.size() == s_.nodes.size() && down.empty())
+      return std::nullopt;  // for P8
     PlanRequest instead = request_;
     instead.to_version = newest;
     instead.image.clear();
-    Route route = Decide(text + "To go on with that version: " + CommandFor(instead));
-    route.newer_version = newest;
+    Route route = Decide(text);
+    route.choices = {instead};
     return route;
   }
 
-  // A waiver covers the problems that its plan named, so one that has appeared since needs a new
-  // plan too.
-  [[nodiscard]] bool NeedsNewWaiver() const {
-    const bool is_blocked = HasHold(*open_, PauseCause::kFailure) &&
-                            open_->resume_phase == Phase::kRolling &&
-                            std::ranges::none_of(open_->members, [](const MemberState& node) {
-                              return node.failure || node.node.stopped();
-                            });
-    return std::ranges::any_of(request_.waivers, [&](const Waiver& one) {
-      return is_blocked || !open_->plan->request.Waives(one.check);
-    });
+  [[nodiscard]] Route WithImage(const std::string& image) const {
+    PlanRequest instead = request_;
+    instead.image = image;
+    const std::string text = "A node already has " + image + ". ";
+    Route route = request_.image.empty() ? Router(s_, instead, by_).Forward()
+                                         : Decide(text + request_.image + " has failed.", OpenId());
+    if (!request_.image.empty()) route.choices = {instead};
+    if (route.step != RouteStep::kPlan || !route.to_version.empty()) return route;
+    route.text = text + route.text;
+    route.image = image;
+    return route;
   }
 
   // Whether the cluster is as the paused rollout expects it. If not, a new plan is safer.
@@ -255,8 +256,8 @@ class Router {
              (node.has_agent || node.progress->step == MemberStep::kDone) &&
              HasPlannedImages(node) && (!node.is_down || AwaitsRollout(node));
     };
-    return open_->phase == Phase::kPaused && !Held() && !s_.lacks_snapshot && !NeedsNewWaiver() &&
-           std::ranges::all_of(s_.nodes, fits);
+    return open_->phase == Phase::kPaused && !Held() && !s_.lacks_snapshot &&
+           !NeedsNewWaiver(*open_, request_) && std::ranges::all_of(s_.nodes, fits);
   }
 
   [[nodiscard]] Route WithConsent(Route route) const {
@@ -326,32 +327,9 @@ class Router {
     return route;
   }
 
-  [[nodiscard]] bool HasFailedOnUpgrade(const NodeSituation& node) const {
-    return node.is_down && node.image == node.file_image && s_.UpgradeFailedOn(node);
-  }
-
-  // The image of the request, if nodes that are down need it. Otherwise they start on their own
-  // version, so that the upgrade gets its checks and its backup.
-  [[nodiscard]] std::string Replacement(const Nodes& down) const {
-    const std::optional<Version> newest = s_.Newest();
-    const std::optional<Version> target = request_.kind == Kind::kRestart ? newest : target_;
-    if (!newest || !target || request_.from_files || !IsSameMinor(*newest, *target)) return "";
-    const bool has_failed = std::ranges::any_of(down, [&](const NodeSituation* node) {
-      const bool was_stopped_after_fault =
-          node->progress != nullptr && node->progress->failure &&
-          health::IsFaultOfContainer(node->progress->failure->cause);
-      return node->version == newest &&
-             (node->has_failed || was_stopped_after_fault || HasFailedOnUpgrade(*node));
-    });
-    const bool is_upgraded = s_.upgrade != nullptr || newest != s_.Oldest();
-    if (target != newest && !(has_failed && is_upgraded)) return "";
-    if (!request_.image.empty() || target == newest) return request_.image;
-    return WithTag(down.front()->file_image, request_.to_version);
-  }
-
   [[nodiscard]] Route StartFirst(const Nodes& nodes, bool may_replace, bool is_all = false) const {
     Route route{.step = RouteStep::kRepair, .is_preliminary = !is_all, .needs_continue = true};
-    if (may_replace) route.image = Replacement(nodes);
+    if (may_replace) route.image = Replacement(s_, request_, nodes);
     if (!route.image.empty()) {
       route.to_version = request_.kind == Kind::kRestart
                              ? s_.Newest().value_or(Version()).ToString()
@@ -425,13 +403,40 @@ class Router {
   const std::optional<Version> target_ = ParseVersion(request_.to_version);
 };
 
+Route RouteOf(const Situation& situation, const PlanRequest& request, const std::string& by) {
+  const Router router(situation, request, by);
+  return request.repair                    ? router.Repair()
+         : request.kind == Kind::kRollback ? router.Back()
+                                           : router.Forward();
+}
+
+// Of going on, going back and a repair, those that need no further decision.
+void AddChoices(const Situation& s, const std::string& by, Route* decision) {
+  std::vector<PlanRequest> requests;
+  const Rollout* subject = s.history->Find(decision->choices_of);
+  if (subject != nullptr && (HasStoppedShort(*subject) || subject->phase == Phase::kRestoring) &&
+      decision->choices.empty()) {
+    if (const auto request = RequestToContinue(*subject->plan)) requests.push_back(*request);
+  }
+  if (subject != nullptr && s.upgrade != nullptr && s.rollback &&
+      (requests.empty() || requests.front().kind != Kind::kRollback))
+    requests.push_back(RollbackRequest(s.cluster));
+  if (!s.emptied && std::ranges::any_of(s.nodes, &NodeSituation::is_down) &&
+      std::ranges::none_of(requests, &PlanRequest::repair))
+    requests.push_back(RepairRequest(s.cluster));
+  for (const PlanRequest& request : requests) {
+    const Route route = RouteOf(s, request, by);
+    if (route.step != RouteStep::kDecision && route.step != RouteStep::kNone)
+      decision->choices.push_back(request);
+    std::ranges::copy(route.choices, std::back_inserter(decision->choices));
+  }
+}
+
 }  // namespace
 
 Route FindRoute(const Situation& situation, const PlanRequest& request, const std::string& by) {
-  const Router router(situation, request, by);
-  Route route = request.repair                    ? router.Repair()
-                : request.kind == Kind::kRollback ? router.Back()
-                                                  : router.Forward();
+  Route route = RouteOf(situation, request, by);
+  if (route.step == RouteStep::kDecision) AddChoices(situation, by, &route);
   if (route.text.ends_with(' ')) route.text.pop_back();
   if (situation.open != nullptr) route.rollout = situation.open->id.str();
   return route;

@@ -34,9 +34,9 @@ struct Route {
   std::string to_version = {}, image = {};
   bool adopt = false;
   std::vector<std::string> members = {};
-  std::string choices_of = {};  // a rollout whose next steps are the choices of a decision
-  // What another decision is about: a host without an agent, or data that is newer than the target.
-  std::string lost_host = {}, newer_version = {};
+  // Of a decision: the other requests that the situation allows, and the rollout that it is about.
+  std::vector<PlanRequest> choices = {};
+  std::string choices_of = {};
 };
 
 // `request` is an upgrade, a restart, a repair, or a rollback of the last upgrade. `by` asks for

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/version_range.h"
+#include "controller/rollout/holds.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
@@ -79,6 +80,17 @@ bool Fulfills(const Rollout& rollout, const PlanRequest& request) {
   return request.image == open.image_pattern ||
          std::ranges::count(plan.members, FillVersion(request.image, plan.Target()),
                             &PlannedMember::to_image) > 0;
+}
+
+bool NeedsNewWaiver(const Rollout& open, const PlanRequest& request) {
+  const bool is_blocked = HasHold(open, PauseCause::kFailure) &&
+                          open.resume_phase == Phase::kRolling &&
+                          std::ranges::none_of(open.members, [](const MemberState& node) {
+                            return node.failure || node.node.stopped();
+                          });
+  return std::ranges::any_of(request.waivers, [&](const Waiver& one) {
+    return is_blocked || !open.plan->request.Waives(one.check);
+  });
 }
 
 }  // namespace drover::rollout

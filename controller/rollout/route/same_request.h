@@ -18,6 +18,10 @@ bool NamesTarget(const std::string& to, const Plan& plan);
 
 bool Fulfills(const Rollout& rollout, const PlanRequest& request);
 
+// A waiver covers the problems that its plan named, so one that has appeared since needs a new
+// plan too.
+bool NeedsNewWaiver(const Rollout& open, const PlanRequest& request);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROUTE_SAME_REQUEST_H_

@@ -2,11 +2,8 @@
 
 #include <algorithm>
 
-#include "common/health/node_log.h"
 #include "controller/model/display_name.h"
 #include "controller/rollout/planning/health/node_health.h"
-#include "controller/rollout/planning/versions/file_downgrade.h"
-#include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/repair/diagnosis.h"
 #include "controller/rollout/returning/join_rules.h"
 #include "controller/rollout/rollback/choice.h"
@@ -55,7 +52,6 @@ NodeSituation DescribeNode(Match match, const ClusterSpec& spec, const World& wo
   match.service = &service;
   const health::NodeHealth health = HealthOf(match, spec, world);
   node.file_image = service.image;
-  node.has_older_file = FileNamesOlderVersion(service);
   if (service.container) node.image = service.container->image;
   node.has_crashed = health::IsFaultOfContainer(health.cause) && service.container &&
                      service.container->restart_count > 0;
@@ -111,75 +107,6 @@ bool IsUnfinishedUpgrade(const SnapshotView& snapshot, const Situation& situatio
          upgrade->SnapshotName() == snapshot.name;
 }
 
-std::optional<RollbackMethod> MethodOfRollback(const Situation& situation, const World* world) {
-  if (situation.upgrade == nullptr) return RollbackMethod::kNothingToReplace;
-  const auto choice = ChooseRollback(*situation.history, situation.upgrade->id.str(), 0, world);
-  return choice.ok() ? std::optional(choice->method) : std::nullopt;
-}
-
-Situation DescribeCluster(const UpgradeHistory& history, const ClusterSpec& spec,
-                          const World& world) {
-  Situation situation{.cluster = spec.name, .history = &history};
-  for (const Rollout& one : history.rollouts()) {
-    if (!HasEnded(one.phase)) situation.open = &one;
-  }
-  if (const Rollout* last = history.LastUpgrade();
-      last != nullptr && history.UndoneBy(last->id.str()) == nullptr)
-    situation.upgrade = last;
-  situation.half_replaced = FindHalfReplaced(history);
-  situation.emptied = world.unfinished_restore;
-  situation.answers = world.cluster_error.empty();
-  situation.has_repository = !spec.snapshot.repository.empty();
-  for (const Match& match : MatchMembers(spec, world)) {
-    situation.nodes.push_back(DescribeNode(match, spec, world, situation));
-    if (situation.open != nullptr) AddProgress(*situation.open, &situation.nodes.back());
-  }
-  return situation;
-}
-
-// The record of the upgrade lacks what the owner has done since.
-std::optional<RollbackMethod> ReportedMethodOfRollback(const Situation& situation) {
-  const std::optional<RollbackMethod> recorded = MethodOfRollback(situation, nullptr);
-  if (situation.upgrade == nullptr) return recorded;
-  const auto is_old =
-      [from = ParseVersion(situation.upgrade->plan->from_version)](const NodeSituation& node) {
-        return !node.has_agent || (!node.image.empty() && node.version <= from);
-      };
-  const auto has_replicas = [&is_old](const NodeSituation& node) {
-    return node.has_agent && !node.is_down && is_old(node);
-  };
-  const bool is_outdated =
-      recorded == RollbackMethod::kReplicas
-          ? 2 * std::ranges::count_if(situation.nodes, has_replicas) <= std::ssize(situation.nodes)
-          : recorded == RollbackMethod::kNothingToReplace &&
-                !situation.upgrade->plan->mixed_versions &&
-                !std::ranges::all_of(situation.nodes, is_old);
-  return is_outdated ? RollbackMethod::kUnknown : recorded;
-}
-
-// A vendor's are not.
-bool AreTagsVersions(const Situation& situation, const std::optional<Version>& seen) {
-  const auto was_so = [](const Rollout& one) {
-    return !one.plan->members.empty() && VersionOfTag(one.plan->members.back().from_image) ==
-                                             ParseVersion(one.plan->from_version);
-  };
-  const auto is_so = [&seen](const NodeSituation& node) {
-    return seen && VersionOfTag(node.image) == seen;
-  };
-  return std::ranges::any_of(situation.history->rollouts(), was_so) ||
-         std::ranges::any_of(situation.nodes, is_so);
-}
-
-std::optional<Version> ReportedVersion(const NodeSituation& node, const World& world) {
-  const ServiceView* service =
-      world.Service(node.member.host, node.member.project, node.member.service);
-  if (service == nullptr || !service->container) return std::nullopt;
-  const health::NodeRun run = service->container->run.value_or(health::NodeRun());
-  // A node that has failed may not have opened its data.
-  return !node.has_failed || run.started ? VersionOfTag(node.image)
-                                         : ParseVersion(health::VersionOfNewerData(run.root_cause));
-}
-
 }  // namespace
 
 bool HasPlannedImages(const NodeSituation& node) {
@@ -230,7 +157,20 @@ bool Situation::UpgradeFailedOn(const NodeSituation& node) const {
 
 Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
                         const World& world) {
-  Situation situation = DescribeCluster(history, spec, world);
+  Situation situation{.cluster = spec.name, .history = &history};
+  for (const Rollout& one : history.rollouts()) {
+    if (!HasEnded(one.phase)) situation.open = &one;
+  }
+  if (const Rollout* last = history.LastUpgrade();
+      last != nullptr && history.UndoneBy(last->id.str()) == nullptr)
+    situation.upgrade = last;
+  situation.half_replaced = FindHalfReplaced(history);
+  situation.emptied = world.unfinished_restore;
+  situation.answers = world.cluster_error.empty();
+  for (const Match& match : MatchMembers(spec, world)) {
+    situation.nodes.push_back(DescribeNode(match, spec, world, situation));
+    if (situation.open != nullptr) AddProgress(*situation.open, &situation.nodes.back());
+  }
   const std::optional<SnapshotView>& newest = world.adoptable;
   if (newest && newest->origin && IsUnfinishedUpgrade(*newest, situation))
     situation.first_snapshot = newest->origin;
@@ -239,34 +179,10 @@ Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
                                open->snapshot_done && !open->plan->snapshot.empty() &&
                                (!newest || newest->name != open->SnapshotName());
   }
-  situation.rollback = MethodOfRollback(situation, &world);
-  return situation;
-}
-
-Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& spec,
-                            std::vector<HostView> hosts, Time now,
-                            const std::optional<Version>& seen) {
-  World world;
-  world.at = now;
-  world.cluster_error = "the cluster was not asked";
-  for (const HostView& host : hosts) {
-    for (const ProjectView& project : host.projects)
-      world.projects[{host.name, project.name}] = project;
+  if (situation.upgrade != nullptr) {
+    const auto choice = ChooseRollback(history, situation.upgrade->id.str(), 0, &world);
+    situation.rollback = choice.ok() ? std::optional(choice->method) : std::nullopt;
   }
-  world.hosts = std::move(hosts);
-  Situation situation = DescribeCluster(history, spec, world);
-  situation.answers = 2 * std::ranges::count(situation.nodes, true, &NodeSituation::is_down) <
-                      std::ssize(situation.nodes);
-
-  // Before a later rollout, the owner may have accepted the loss.
-  if (!history.rollouts().empty() && history.rollouts().front().plan->undo)
-    situation.emptied = history.FindUnfinishedRestore();
-  if (AreTagsVersions(situation, seen)) {
-    for (NodeSituation& node : situation.nodes) {
-      if (!node.version) node.version = ReportedVersion(node, world);
-    }
-  }
-  situation.rollback = ReportedMethodOfRollback(situation);
   return situation;
 }
 

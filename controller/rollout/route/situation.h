@@ -23,7 +23,6 @@ struct NodeSituation {
   // That it runs, or that has last written its data.
   std::optional<Version> version = std::nullopt;
   std::string image = {}, file_image = {};  // of its container, and in its Compose file
-  bool has_older_file = false;              // which blocks every new plan
   // In the open rollout; null if that does not include it.
   const PlannedMember* planned = nullptr;
   const MemberState* progress = nullptr;
@@ -42,7 +41,7 @@ struct Situation {
   // A rollback or a revert that has replaced only a part of the data.
   const Rollout* half_replaced = nullptr;
   std::optional<UnfinishedRestore> emptied = std::nullopt;
-  bool answers = false, has_repository = false;
+  bool answers = false;
   std::vector<NodeSituation> nodes = {};
   // The snapshot from before an upgrade that has changed some nodes, and is not finished.
   std::optional<SnapshotOrigin> first_snapshot = std::nullopt;
@@ -65,13 +64,6 @@ struct Situation {
 
 // `world` was observed as for a repair, and with the newest snapshot.
 Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec, const World& world);
-
-// From the agents' last reports alone, for advice: nobody is asked, so tags stand for versions, and
-// the cluster counts as answering while most nodes run. `seen` is a version that the cluster has
-// reported, if one is known.
-Situation ReportedSituation(const UpgradeHistory& history, const ClusterSpec& spec,
-                            std::vector<HostView> hosts, Time now,
-                            const std::optional<Version>& seen);
 
 }  // namespace drover::rollout
 

@@ -377,9 +377,7 @@ TEST_F(AttentionTest, ACrashIsListedWithItsCauseUntilItIsDismissed) {
   const std::string done = std::string("members {state: MEMBER_STATE_DONE ") + kThirdNode + "} ";
   SetRollout("ROLLING", done);
   EXPECT_EQ(Kinds(), "");
-  EXPECT_FALSE(NeedsOwnSteps(logs_));
   SetRollout("SUCCEEDED", done + "ended_at {}");
-  EXPECT_TRUE(NeedsOwnSteps(logs_));
   logs_.next_steps.Add()->set_command("c");
   ASSERT_EQ(Kinds(), "cluster_node_unhealthy");
   EXPECT_EQ(First().summary(), "logs: n3 has crashed 2 times since the upgrade to 2.19.4");
@@ -401,8 +399,8 @@ TEST_F(AttentionTest, TheItemOfAMissingNodeGivesItsVerdict) {
   ASSERT_EQ(Kinds(), "cluster_node_missing?");
   EXPECT_EQ(First().reason(),
             "logs is up\nn3 has exited: x\nIf it is gone for good: drover host add --cluster logs");
-  EXPECT_EQ(First().command(), "drover repair logs");
-  SetRollout("PAUSED", "next_steps {command: 'on'} next_steps {command: 'back'}");
+  EXPECT_EQ(First().command(), "drover repair logs --dry-run");
+  for (const char* command : {"on", "back"}) logs_.next_steps.Add()->set_command(command);
   ASSERT_EQ(Kinds(), "cluster_node_missing?");
   EXPECT_EQ(First().command(), "on");
   EXPECT_EQ(First().next_steps_size(), 2);
