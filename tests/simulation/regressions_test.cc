@@ -365,5 +365,15 @@ TEST(Regression, AReturnThatTheClusterRefusedStaysImpossible) {
     NodeCrashesLater host=1 at=7203)");
 }
 
+TEST(Regression, APauseRestoresTheSettingsOnceItsNodesHaveRejoined) {
+  ExpectNoViolation(
+      R"(seed=77113128 unreplicated_index allocation_was_set full_stop shared no_repository
+    HostReboots host=2 at=7343 lasts=76962
+    ControllerDies at=32315
+    Pause at=65373
+    ControllerDiesAfterAction count=45
+    ControllerDiesBeforeCommit count=12)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

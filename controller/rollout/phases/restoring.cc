@@ -245,6 +245,8 @@ void AdvanceRestoring(Engine& e) {
   for (int i = 0; i < e.slots(); ++i) starting = AdvanceStart(e, i) || starting;
   if (starting || AnyAwaited(e)) {
     e.SetAlarm("overdue", NextOverdue(e));
+    // The cluster may answer only once they have joined.
+    if (pause_by) pause_by = std::max(*pause_by, e.now() + kRejoinWait + kRetryDelayBeforePause);
   } else if (const std::optional<Time> by = WhenPauseStopsWaiting(e); by && *by <= e.now()) {
     return PauseWithoutCluster(e);
   } else {
