@@ -1,10 +1,12 @@
 #include "agent/compose/inspection/field_differences.h"
 #include <fnmatch.h>
+#include <re2/re2.h>
 #include <algorithm>
 #include <string>
 #include "agent/compose/containers/settle.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/container_fields.h"
+#include "common/base/secret_names.h"
 #include "common/base/words.h"
 
 namespace drover::agent {
@@ -93,11 +95,29 @@ std::string ComposeLine(const FieldName& name, const std::string& value) {
   return line;
 }
 
+// The part of "NAME=value" that is certain to be no secret; may be empty.
+std::string ShowableVariable(const std::string& name, const std::string& entry) {
+  static const RE2 heap(R"((?:^|\s)(-Xm[sx]\d+[kKmMgG]?)\b)");
+  static const RE2 plain(R"(true|false|\d{1,6}(\.\d+)?(%|[kmgt]?b|ms|[smhd])?)");
+  const std::string value = entry.substr(entry.find('=') + 1);
+  if (NamesSecret(name)) return "";
+  if (!name.ends_with("JAVA_OPTS"))
+    return name.find('.') != std::string::npos && RE2::FullMatch(value, plain) ? value : "";
+  std::vector<std::string> sizes;
+  re2::StringPiece rest(value);
+  for (std::string size; RE2::FindAndConsume(&rest, heap, &size);) sizes.push_back(size);
+  const std::string text = drover::Joined(sizes, " ");
+  return text.empty() || text == value ? text : text + " and other options";
+}
+
 v1::Difference DescribeField(const FieldName& name, const std::string& now,
                              const std::string& next) {
   const bool variable = FieldMatches("Config.Env.*", name);
   const std::string line = ComposeLine(name, now);
   const auto shown = [&](const std::string& value, const char* hidden) {
+    if (const std::string known = variable ? ShowableVariable(name.back(), value) : "";
+        !known.empty())
+      return ValidUtf8(known);
     const bool number =
         name.size() == 2 && value.find_first_not_of("-0123456789") == std::string::npos;
     return ValidUtf8(value.empty() || number || !line.empty() ? value : hidden);

@@ -277,7 +277,10 @@ Lines RenderShortPlan(const v1::Plan& plan, const View& given) {
   }
   for (const v1::CheckResult& check : warnings) {
     const std::string remedy = check.remedy().empty() ? "" : "; " + check.remedy();
-    row("Warning", check.evidence() + remedy + " (" + check.id() + ")", Tone::kWarn);
+    // The owner restarts in order to apply an edit.
+    const bool is_wanted = plan.kind() == v1::ROLLOUT_KIND_RESTART && check.id() == "P31";
+    row(is_wanted ? "Changes" : "Warning", check.evidence() + remedy + " (" + check.id() + ")",
+        is_wanted ? Tone::kPlain : Tone::kWarn);
   }
   Append(out, RenderFindings(others, view));
   return out;
