@@ -23,6 +23,19 @@ bool OverlapsAny(const std::string& path, const std::vector<std::string>& direct
   });
 }
 
+constexpr char kSecurityDirectory[] = "/opensearch-security/";
+
+// `file` is on the host.
+bool IsSecurityConfiguration(const Match& match, const std::string& file) {
+  const auto holds_it = [&file](const MountView& mount) {
+    return Covers(mount.source, file) &&
+           (mount.destination + file.substr(mount.source.size())).find(kSecurityDirectory) !=
+               std::string::npos;
+  };
+  return match.service->container &&
+         std::ranges::any_of(match.service->container->mounts, holds_it);
+}
+
 class DifferenceJudge {
  public:
   DifferenceJudge(const CheckInput& in, const Match& match, const std::vector<std::string>& data,
@@ -130,6 +143,12 @@ class DifferenceJudge {
         ConfigMountHasMoved(in_, match_, at) ||
         (HoldsSnapshots(at) && !in_.world.repository.verified && !difference.next.empty());
     if (difference.loss && !advised) return Add(&found_.losses, at + BothSides(difference), remedy);
+    if (at.find(kSecurityDirectory) != std::string::npos && !difference.now.empty() &&
+        !difference.next.empty() && match_.service->comparison &&
+        std::ranges::any_of(match_.service->comparison->edited_files, [this](const auto& file) {
+          return IsSecurityConfiguration(match_, file);
+        }))
+      return;
     Setting({difference.kind, at, difference.now, difference.next}, false);
   }
 
@@ -213,6 +232,12 @@ void JudgeDifferences(const CheckInput& in, const Match& match,
   const auto& comparison = match.service->comparison;
   if (!comparison) return found->unknown.push_back(NotCompared(match));
   const std::string place = Place(*match.spec);
+  for (const std::string& file : comparison->edited_files) {
+    if (!IsSecurityConfiguration(match, file)) continue;
+    found->changes.push_back(ProblemAt(
+        place, file + " was edited, but a restart does not apply it",
+        "the Security plugin reads its index instead: load the file with securityadmin.sh"));
+  }
   for (const std::string& gap : comparison->gaps) {
     found->unknown.push_back(
         ProblemAt(place, gap, "fix that on " + match.spec->host + " and check again"));

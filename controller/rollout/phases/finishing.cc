@@ -332,7 +332,7 @@ void ReportComparison(Engine& e, const World& world) {
   }
   for (std::string& line : CompareDocuments(e, world)) e.r().outcome.push_back(std::move(line));
   AddMissing(e, world);
-  if (!world.cluster.security_upgrade.empty() && !e.plan().undo) {
+  if (!world.cluster.security_upgrade.empty() && !e.plan().undo && e.plan().ChangesVersion()) {
     e.r().outcome.push_back("security: " + world.cluster.security_upgrade);
   }
   const std::string missing_backups = DescribeMissingBackups(e);

@@ -36,6 +36,20 @@ TEST(P31Test, OtherDataBlocksAndBothSidesAreSaid) {
   ExpectBlocks(RunOne("P31", world, HealthySpec(), Restart()), "/usr/share/opensearch/data");
 }
 
+TEST(P31Test, ARestartDoesNotApplyTheSecurityFiles) {
+  World world = HealthyWorld();
+  ServiceView& service = Project(world, "h2").services[0];
+  MountView& mount = service.container->mounts.emplace_back();
+  mount.source = "/srv/users.yml";
+  mount.destination = "/usr/share/opensearch/config/opensearch-security/internal_users.yml";
+  service.comparison->edited_files = {"/srv/opensearch.yml"};
+  ExpectPasses(RunOne("P31", world, HealthySpec(), Restart()), "");
+  service.comparison->edited_files = {"/srv/users.yml"};
+  const CheckResult result = RunOne("P31", world, HealthySpec(), Restart());
+  ExpectWarns(result, "a restart does not apply it");
+  EXPECT_NE(result.remedy.find("securityadmin.sh"), std::string::npos);
+}
+
 TEST(P31Test, AMountAboveTheDataIsOneOfTheData) {
   const World world =
       WithDifference({DifferenceKind::kMount, "/usr/share/opensearch", "/srv/a", "/srv/b"});
