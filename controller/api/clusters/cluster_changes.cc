@@ -125,14 +125,17 @@ std::vector<std::string> Changes(const rollout::ClusterSpec& before,
   return lines;
 }
 
-Status CheckHosts(const rollout::ClusterSpec& spec, const std::string& file_name,
-                  const std::vector<rollout::HostView>& hosts) {
+Status CheckHosts(const rollout::ClusterSpec& spec, const rollout::ClusterSpec& before,
+                  const std::string& file_name, const std::vector<rollout::HostView>& hosts) {
   std::vector<std::string> enrolled;
   for (const auto& host : hosts) {
     if (host.known) enrolled.push_back(host.name);
   }
   const auto check = [&](const std::string& what, const std::string& host) {
-    if (FindHost(hosts, host) != nullptr) return OkStatus();
+    if (FindHost(hosts, host) != nullptr ||
+        std::ranges::count(before.members, host, &rollout::MemberSpec::host) > 0 ||
+        std::ranges::count(before.companions, host, &rollout::CompanionSpec::host) > 0)
+      return OkStatus();
     return InvalidArgument(
         file_name + ": " + what + ": host '" + host +
         "' is not enrolled; enrolled: " + (enrolled.empty() ? "none yet" : Joined(enrolled, ", ")) +

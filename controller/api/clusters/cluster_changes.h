@@ -15,9 +15,10 @@ std::vector<std::string> Changes(const rollout::ClusterSpec& before,
                                  const rollout::ClusterSpec& now);
 
 // INVALID_ARGUMENT where the file names a host that is not enrolled: nothing could ever be done
-// there. The message names the member and the hosts that are.
-Status CheckHosts(const rollout::ClusterSpec& spec, const std::string& file_name,
-                  const std::vector<rollout::HostView>& hosts);
+// there. The message names the member and the hosts that are. A revoked host may stay if `before`
+// has it: its nodes can be removed only once Drover has access.
+Status CheckHosts(const rollout::ClusterSpec& spec, const rollout::ClusterSpec& before,
+                  const std::string& file_name, const std::vector<rollout::HostView>& hosts);
 
 // INVALID_ARGUMENT if the controller cannot read a certificate, key or password that the file
 // names. A password file may be created later.

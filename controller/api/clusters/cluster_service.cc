@@ -60,6 +60,9 @@ void Merge(const jobs::Look& look, pb::Cluster* out) {
   if (look.has_write_blocks()) out->set_write_blocks(look.write_blocks());
   if (look.has_expiring_certificate())
     *out->mutable_expiring_certificate() = look.expiring_certificate();
+  if (look.has_client_certificate_expires_at())
+    *out->mutable_client_certificate_expires_at() = look.client_certificate_expires_at();
+  if (look.refuses_password()) out->set_refuses_password(true);
   out->set_problem(look.problem());
   out->set_problem_cause(look.problem_cause());
   out->set_access_fault(look.access_fault());
@@ -120,7 +123,9 @@ Status ClusterService::Apply(const Caller& caller, const pb::ApplyClusterRequest
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec,
                           parts_.parse_cluster_file(request.file(), file_name));
   const auto hosts = parts_.agents->Hosts();
-  DROVER_RETURN_IF_ERROR(CheckHosts(spec, file_name, hosts));
+  DROVER_RETURN_IF_ERROR(
+      CheckHosts(spec, parts_.coordinator->AppliedFile(spec.name).value_or(rollout::ClusterSpec()),
+                 file_name, hosts));
   DROVER_RETURN_IF_ERROR(CheckCredentialFiles(spec, file_name));
 
   std::vector<std::string> changes;

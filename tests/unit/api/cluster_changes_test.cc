@@ -29,12 +29,13 @@ TEST(ChangesTest, NamesLabelsAndWhatKeepsAVersion) {
 
 TEST(CheckHostsTest, AnUnknownHostIsAnErrorThatNamesTheKnown) {
   const auto spec = *ParseTestFile("search h1/search/opensearch h9/search/opensearch", "f");
-  const Status status = CheckHosts(spec, "prod.yaml", {TestHost("h1"), TestHost("h2")});
+  const Status status = CheckHosts(spec, {}, "prod.yaml", {TestHost("h1"), TestHost("h2")});
   EXPECT_EQ(status.code(), StatusCode::kInvalidArgument);
   EXPECT_EQ(Message(status),
             "prod.yaml: member h9/search/opensearch: host 'h9' is not enrolled; enrolled: h1, h2. "
             "To enroll one: drover token create");
-  EXPECT_TRUE(CheckHosts(spec, "prod.yaml", {TestHost("h1"), TestHost("h9")}).ok());
+  EXPECT_TRUE(CheckHosts(spec, {}, "prod.yaml", {TestHost("h1"), TestHost("h9")}).ok());
+  EXPECT_TRUE(CheckHosts(spec, /*before=*/spec, "prod.yaml", {TestHost("h1")}).ok());
 }
 
 TEST(WarningsTest, WhatMayBeWrongButComesAndGoes) {
