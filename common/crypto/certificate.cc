@@ -230,6 +230,9 @@ StatusOr<CertificateInfo> ReadCertificate(const std::string& pem) {
   X509_NAME_get_text_by_NID(X509_get_subject_name(certificate.get()), NID_commonName, name,
                             sizeof(name));
   info.common_name = name;
+  if (X509_NAME_get_text_by_NID(X509_get_issuer_name(certificate.get()), NID_commonName, name,
+                                sizeof(name)) > 0)
+    info.issuer_common_name = name;
   std::unique_ptr<BIGNUM, Freer<BN_free>> serial(
       ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate.get()), nullptr));
   char* hex = BN_bn2hex(serial.get());
@@ -239,6 +242,30 @@ StatusOr<CertificateInfo> ReadCertificate(const std::string& pem) {
   DROVER_ASSIGN_OR_RETURN(info.not_after, FromAsn1(X509_get0_notAfter(certificate.get())));
   ReadNames(certificate.get(), &info);
   return info;
+}
+
+StatusOr<CertificateInfo> FindAuthority(const std::string& pem,
+                                        const std::string& authorities_pem) {
+  const auto read_all = [](const std::string& text) {
+    std::vector<CertificatePtr> all;
+    const BioPtr in = ReadFrom(text);
+    while (X509* one = PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr))
+      all.emplace_back(one);
+    return all;
+  };
+  const auto has_signed = [](X509* issuer, X509* subject) {
+    return X509_check_issued(issuer, subject) == X509_V_OK &&
+           X509_verify(subject, X509_get0_pubkey(issuer)) == 1;
+  };
+  StatusOr<std::string> found = NotFound("no such certificate authority");
+  for (const CertificatePtr& link : read_all(pem)) {
+    for (const CertificatePtr& authority : read_all(authorities_pem)) {
+      if (!found.ok() && has_signed(authority.get(), link.get()))
+        found = WriteCertificate(authority.get());
+    }
+  }
+  ERR_clear_error();
+  return found.ok() ? ReadCertificate(*found) : found.status();
 }
 
 bool CertificateFitsKey(const std::string& pem, const std::string& key_pem) {

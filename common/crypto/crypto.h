@@ -71,6 +71,7 @@ StatusOr<std::string> SignRequest(const std::string& request_pem, const Certific
 
 struct CertificateInfo {
   std::string common_name;
+  std::string issuer_common_name;
   std::string serial_hex;
   std::vector<std::string> uris;
   std::vector<std::string> dns_names;
@@ -81,6 +82,10 @@ struct CertificateInfo {
 
 // Of the first certificate in `pem`.
 StatusOr<CertificateInfo> ReadCertificate(const std::string& pem);
+
+// The one of `authorities_pem` to which the chain in `pem` leads, whatever their dates are.
+// NOT_FOUND if there is none.
+StatusOr<CertificateInfo> FindAuthority(const std::string& pem, const std::string& authorities_pem);
 
 // Whether the first certificate in `pem` is for the private key `key_pem`.
 bool CertificateFitsKey(const std::string& pem, const std::string& key_pem);

@@ -59,7 +59,8 @@ void ReadComparison(const agent::v1::Service& service, rollout::ServiceView* vie
   to.foreground_error = from.foreground_error();
   to.may_have_edits = from.may_have_edits();
   for (const agent::v1::CertificateFile& one : from.certificates())
-    to.certificates.push_back({one.layer(), one.host_path(), ToTime(one.expires_at())});
+    to.certificates.push_back({one.layer(), one.host_path(), ToTime(one.expires_at()),
+                               one.is_replaced(), one.is_untrusted(), one.issuer()});
 }
 
 }  // namespace drover::fleet

@@ -12,9 +12,12 @@
 
 namespace drover::rollout {
 
+// See drover.agent.v1.CertificateFile.
 struct CertificateFile {
   std::string layer, host_path;
   Time expires_at;
+  bool is_replaced = false, is_untrusted = false;
+  std::string issuer = {};
 };
 
 // See drover.agent.v1.Comparison.

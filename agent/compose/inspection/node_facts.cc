@@ -105,6 +105,13 @@ void AddLastExit(Engine* engine, const ContainerDetail& container, v1::NodeFacts
   facts->set_oom_killed(last.oom_killed);
 }
 
+// A copy may keep the time of modification, but not this one.
+bool HasChangedSince(const std::string& path, Time since) {
+  struct stat info {};
+  return ::stat(path.c_str(), &info) == 0 &&
+         FromUnixMillis(info.st_ctim.tv_sec * 1000 + info.st_ctim.tv_nsec / 1'000'000) > since;
+}
+
 void AddLog(Engine* engine, const ContainerDetail& container, v1::NodeFacts* facts) {
   if (!container.error.empty()) return facts->add_log(ShowableLine(container.error));
   for (const std::string& line : ReadMessages(engine, container, kNodeLogLines))
@@ -183,15 +190,30 @@ void AddNextCertificates(Engine* engine, const NodeService& node, v1::Comparison
   }
   WrittenSettings settings = NodeSettings(node);
   for (const std::string layer : {"http", "transport"}) {
-    const std::string& name = settings["plugins.security.ssl." + layer + ".pemcert_filepath"].value;
-    const auto path = FolderAt(engine, next, CleanPath(directory / name), /*to_change=*/false);
-    if (name.empty() || !path.ok() || !IsFile(*path)) continue;
-    const auto read = crypto::ReadCertificate(ReadFile(*path, kLargestCertificate).value_or(""));
+    const auto file_of = [&](const char* setting) -> StatusOr<std::string> {
+      const std::string& name = settings["plugins.security.ssl." + layer + setting].value;
+      const auto file = FolderAt(engine, next, CleanPath(directory / name), /*to_change=*/false);
+      return name.empty() || !file.ok() || !IsFile(*file) ? NotFound(name) : file;
+    };
+    const StatusOr<std::string> path = file_of(".pemcert_filepath");
+    if (!path.ok()) continue;
+    const std::string pem = ReadFile(*path, kLargestCertificate).value_or("");
+    const auto read = crypto::ReadCertificate(pem);
     if (!read.ok()) continue;
     v1::CertificateFile& certificate = *comparison->add_certificates();
     certificate.set_layer(layer);
     certificate.set_host_path(ValidUtf8(*path));
     *certificate.mutable_expires_at() = ToTimestamp(read->not_after);
+    const Time started = node.container->started_at;
+    const StatusOr<std::string> trusted = file_of(".pemtrustedcas_filepath");
+    if (!HasChangedSince(*path, started) || !trusted.ok()) continue;
+    certificate.set_is_replaced(true);
+    const auto authority =
+        crypto::FindAuthority(pem, ReadFile(*trusted, kLargestCertificate).value_or(""));
+    const bool has_new_trust = HasChangedSince(*trusted, started);
+    certificate.set_is_untrusted(!authority.ok() ||
+                                 (has_new_trust && authority->not_before > started));
+    if (has_new_trust) certificate.set_issuer(ValidUtf8(read->issuer_common_name));
   }
 }
 

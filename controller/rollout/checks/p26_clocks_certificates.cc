@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "controller/model/agent_endpoint.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/health/restart_together.h"
@@ -71,6 +72,27 @@ void AddNodeCertificate(const CheckInput& in, const std::string& whose,
     seen->isolating.push_back(Expiry(whose, running.ends, now));
 }
 
+// Those whose next transport certificate the running nodes would refuse.
+std::vector<std::string> NodesWithNewAuthority(const CheckInput& in) {
+  std::vector<std::string> names;
+  if (in.world.cluster.nodes.size() < 2 || in.request.strategy == Strategy::kFull) return names;
+  for (const Match& match : in.matches) {
+    const CertificateFile* transport = NextCertificate(in, match.Name(), "transport");
+    const CertificateFile* http = NextCertificate(in, match.Name(), "http");
+    if (transport == nullptr || !transport->is_replaced) continue;
+    // Of the running node, Drover sees only the issuer of its HTTP certificate.
+    const auto has_other_issuer = [&](const EndpointView& endpoint) {
+      return endpoint.node_name == match.Name() && !endpoint.certificate_issuer.empty() &&
+             endpoint.certificate_issuer.find(transport->issuer) == std::string::npos;
+    };
+    if (transport->is_untrusted ||
+        (http != nullptr && http->issuer == transport->issuer &&
+         std::ranges::any_of(in.world.cluster.endpoints, has_other_issuer)))
+      names.push_back(match.Name());
+  }
+  return names;
+}
+
 Finding RunP26(const CheckInput& in) {
   SeenTimes seen;
   bool secured = false;
@@ -89,8 +111,25 @@ Finding RunP26(const CheckInput& in) {
   const auto& certificates = in.world.inspection.certificates;
   for (const NodeCertificateView& one : certificates.value_or(std::vector<NodeCertificateView>()))
     AddNodeCertificate(in, "the " + one.layer + " certificate of " + one.node, one, &seen);
-  AddCertificate(in.spec.tls.client_certificate, in.world.client_certificate_ends, in.world.at,
-                 &seen);
+  if (const std::optional<Time>& ends = in.world.client_certificate_ends;
+      ends && *ends - in.world.at < kCertificateWarning) {
+    const std::string text = Expiry(in.spec.tls.client_certificate, *ends, in.world.at);
+    if (*ends - in.world.at < kDay)
+      return Block(text, "Drover would lose its access; " + HowToRenewAccess(in.spec));
+    seen.soon.push_back({text, HowToRenewAccess(in.spec)});
+  }
+  if (const std::vector<std::string> names = NodesWithNewAuthority(in); !names.empty()) {
+    return Block(
+        "the running nodes do not trust the CA of the new certificate of " + Join(names) +
+            ", so a restarted node could not join them",
+        "choose one:\n1. Without downtime: put the old certificates back, add the new CA to each "
+        "node's file of trusted CAs, and restart. Then install the new certificates, and restart "
+        "again\n2. Or " +
+            HowToRestartTogether(in.spec) +
+            (in.spec.tls.client_certificate.empty()
+                 ? ""
+                 : "\nThe admin certificate needs the new CA too; " + HowToRenewAccess(in.spec)));
+  }
   for (const Match& match : in.matches) {
     if (match.host == nullptr || !match.host->connected) continue;
     const Millis offset = match.host->clock_offset;
@@ -113,9 +152,7 @@ Finding RunP26(const CheckInput& in) {
   if (!seen.unknown.empty())
     return NotChecked(Join(seen.unknown), "check it with openssl s_client");
   if (certificates)
-    return Pass(
-        "clocks are in sync, and all node certificates are valid for at least 30 days; only the "
-        "trial start tests their CA");
+    return Pass("clocks are in sync, and all node certificates are valid for at least 30 days");
   return Pass(secured ? "clocks are in sync, and endpoint certificates are valid for at least 30 "
                         "days; checking transport certificates requires the admin certificate"
                       : "clocks are in sync; the endpoints present no certificate");

@@ -115,5 +115,14 @@ TEST(CertificateTest, DigestIsOfTheFirstCertificate) {
   EXPECT_FALSE(CertificateDigest("nothing").ok());
 }
 
+TEST(FindAuthorityTest, ComparesKeysAndNotNames) {
+  const testing::TestAuthority own, same_name;
+  const std::string chain = own.Issue("spiffe://fleet/node").certificate_chain;
+  const std::string leaf = chain.substr(0, chain.size() - own.certificate.size());
+  EXPECT_EQ(FindAuthority(leaf, same_name.certificate + own.certificate)->serial_hex,
+            ReadCertificate(own.certificate)->serial_hex);
+  EXPECT_EQ(FindAuthority(chain, same_name.certificate).status().code(), StatusCode::kNotFound);
+}
+
 }  // namespace
 }  // namespace drover::crypto

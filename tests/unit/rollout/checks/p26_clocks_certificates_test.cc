@@ -66,6 +66,21 @@ TEST(P26Test, ARenewedFileCountsInsteadOfTheRunningCertificate) {
   ExpectBlocks(RunOne("P26", world), "the certificate in /srv/node.pem expired");
 }
 
+TEST(P26Test, ANewAuthorityBlocksARollingRestart) {
+  World world = Https();
+  world.cluster.endpoints[0].certificate_issuer = "CN = old";
+  auto& files = testing::Project(world, "h1").services[0].comparison.emplace().certificates;
+  const Time ends = world.at + 24 * 365 * kHour;
+  files = {{"http", "/srv/node.pem", ends, true, false, "old"},
+           {"transport", "/srv/node.pem", ends, true, false, "old"}};
+  ExpectPasses(RunOne("P26", world), "30 days");
+  files[1].is_untrusted = true;
+  ExpectBlocks(RunOne("P26", world), "do not trust the CA");
+  files[1].is_untrusted = false;
+  files[0].issuer = files[1].issuer = "new";
+  ExpectBlocks(RunOne("P26", world), "do not trust the CA");
+}
+
 TEST(P26Test, TheClientCertificate) {
   World world = Https();
   ClusterSpec spec = HealthySpec();
