@@ -90,14 +90,12 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
               Result* result) {
   pb::Severity severity = pb::SEVERITY_CRITICAL;
   text.reason = DescribeNodes(cluster, sample);
-  const bool is_refused = sample.access_fault == pb::ACCESS_FAULT_LOGIN;
-  const bool lacks_file = sample.access_fault == pb::ACCESS_FAULT_LOCAL_FILE;
-  if (is_refused || lacks_file) {
-    text.summary += is_refused ? " refuses Drover's login"
-                               : " cannot be checked, because the controller cannot read a file";
+  if (IsCutOff(sample)) {
+    text.summary += sample.access_fault == pb::ACCESS_FAULT_LOGIN ? " refuses Drover's login"
+                    : sample.access_fault == pb::ACCESS_FAULT_LOCAL_FILE
+                        ? " cannot be checked, because the controller cannot read a file"
+                        : " refuses Drover's certificate";
     text.reason = sample.error;
-    text.command =
-        !rollout::IsOnLocalHost(cluster.spec) ? printed::UpdateCluster(cluster.spec.name) : "";
   } else if (sample.fault == pb::ATTENTION_KIND_CLUSTER_UNREACHABLE) {
     text.summary += " is unreachable";
     if (!sample.verdict) {
@@ -117,8 +115,8 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.reason = sample.version;
     severity = pb::SEVERITY_WARNING;
   }
-  if (!cluster.spec.service && !is_refused && !lacks_file) {
-    text.command = printed::Diagnose(cluster.spec.name);
+  if (!cluster.spec.service) {
+    text.command = IsCutOff(sample) ? "" : printed::Diagnose(cluster.spec.name);
     text.next_steps = cluster.next_steps;
   }
   if (sample.fault == pb::ATTENTION_KIND_CLUSTER_NODE_MISSING &&
@@ -241,11 +239,18 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
   AddUnhealthyNodes(state, cluster, sample, result);
   AddFileDowngrade(cluster, sample, result);
   AddEmptied(state, cluster, result);
+  AddOwnAccess(state, cluster, sample, result);
   if (!sample.unlisted.empty()) AddUnlisted(cluster, sample, result);
   if (!sample.write_blocks.empty()) AddWriteBlocks(cluster, sample, result);
 }
 
 }  // namespace
+
+bool IsCutOff(const Sample& sample) {
+  return sample.access_fault == pb::ACCESS_FAULT_LOGIN ||
+         sample.access_fault == pb::ACCESS_FAULT_LOCAL_FILE ||
+         sample.access_fault == pb::ACCESS_FAULT_CLIENT_CERTIFICATE;
+}
 
 std::string NewestOfMixedVersions(const Sample& sample) {
   std::istringstream versions(sample.version);  // "2.19.1, 2.19.4"
@@ -269,8 +274,9 @@ Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
   next.at = next.since = next.unlisted_since = next.write_blocks_since = now;
   next.health = seen.health();
   next.version = seen.version();
-  next.error = seen.problem();
   next.access_fault = seen.access_fault();
+  next.error = next.access_fault == pb::ACCESS_FAULT_CLIENT_CERTIFICATE ? seen.problem_cause()
+                                                                        : seen.problem();
   next.nodes = {seen.nodes().begin(), seen.nodes().end()};
   if (seen.has_verdict()) next.verdict = seen.verdict();
   next.ailing = AilingNodesOf(cluster, seen, now);
@@ -286,6 +292,9 @@ Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
     next.write_blocks_since = std::min(cluster.sample->write_blocks_since, now);
     if (!seen.has_write_blocks()) next.write_blocks = cluster.sample->write_blocks;
   }
+  if (seen.has_client_certificate_expires_at())
+    next.client_certificate_ends = ToTime(seen.client_certificate_expires_at());
+  next.refuses_password = seen.refuses_password();
   if (seen.has_expiring_certificate()) {
     next.expiring_certificate = seen.expiring_certificate();
   } else if (cluster.sample && next.nodes.size() < cluster.spec.members.size()) {

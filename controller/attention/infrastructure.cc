@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "common/base/printed_commands.h"
 #include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
 #include "controller/model/restart_command.h"
@@ -176,6 +177,27 @@ void AddStandby(const State& state, const pb::ControllerStatus& standby, Result*
 }
 
 }  // namespace
+
+void AddOwnAccess(const State& state, const Cluster& cluster, const Sample& sample,
+                  Result* result) {
+  const std::string& name = cluster.spec.name;
+  const std::string command =
+      rollout::IsOnLocalHost(cluster.spec) ? "" : printed::UpdateCluster(name);
+  if (sample.client_certificate_ends) {
+    AddCertificate("the admin of " + name, *sample.client_certificate_ends, state.now,
+                   "Drover has no access without it; renew " +
+                       (command.empty() ? cluster.spec.tls.client_certificate
+                                        : "it, and give Drover the new files"),
+                   command, result)
+        .add_clusters(name);
+  }
+  if (!sample.refuses_password) return;
+  const ItemText text{"cluster " + name + " password",
+                      name + " refuses the stored password of " + cluster.spec.auth.username,
+                      "only the admin certificate still gives Drover access", command};
+  AddItem(pb::ATTENTION_KIND_CLUSTER_PASSWORD_REFUSED, pb::SEVERITY_WARNING, text, Time(), result)
+      .add_clusters(name);
+}
 
 void AddInfrastructureItems(const State& state, Result* result) {
   AddHosts(state, result);

@@ -21,6 +21,8 @@ void AddDashboardsItems(const State& state, Result* result);
 // Hosts, certificates, notifiers and the controller.
 void AddInfrastructureItems(const State& state, Result* result);
 
+// Drover's own certificate and password.
+void AddOwnAccess(const State& state, const Cluster& cluster, const Sample& sample, Result* result);
 void AddUnhealthyNodes(const State& state, const Cluster& cluster, const Sample& sample,
                        Result* result);
 std::vector<AilingNode> AilingNodesOf(const Cluster& cluster, const pb::Cluster& seen, Time now);

@@ -48,6 +48,8 @@ struct Sample {
   std::string write_blocks;
   Time write_blocks_since{};
   std::optional<pb::NodeCertificate> expiring_certificate;  // kept while a node is missing
+  std::optional<Time> client_certificate_ends;              // if that is soon
+  bool refuses_password = false;
 };
 
 struct Cluster {

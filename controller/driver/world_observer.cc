@@ -120,6 +120,8 @@ bool MostNodesRun(const rollout::ClusterSpec& spec, const rollout::World& world)
   return 2 * running > std::ssize(spec.members);
 }
 
+}  // namespace
+
 std::optional<Time> EndOfCertificate(const std::string& path) {
   if (path.empty()) return std::nullopt;
   const StatusOr<std::string> pem = ReadFile(path);
@@ -128,8 +130,6 @@ std::optional<Time> EndOfCertificate(const std::string& path) {
   if (!certificate.ok()) return std::nullopt;
   return certificate->not_after;
 }
-
-}  // namespace
 
 WorldObserver::WorldObserver(Clusters& clusters, fleet::Agents& agents, fleet::Leftovers& leftovers,
                              Clock& clock)

@@ -61,6 +61,9 @@ class WorldObserver {
   const Time agents_are_back_;  // those that can connect have done so by then
 };
 
+// No value if there is no such file, or if it has no certificate.
+std::optional<Time> EndOfCertificate(const std::string& path);
+
 }  // namespace drover::driver
 
 #endif  // DROVER_CONTROLLER_DRIVER_WORLD_OBSERVER_H_

@@ -25,6 +25,7 @@ Look NotLookedAt() {
 
 pb::AccessFault FaultToProto(rollout::AccessFault fault) {
   if (fault == rollout::AccessFault::kLogin) return pb::ACCESS_FAULT_LOGIN;
+  if (fault == rollout::AccessFault::kClientCertificate) return pb::ACCESS_FAULT_CLIENT_CERTIFICATE;
   if (fault == rollout::AccessFault::kLocalFile) return pb::ACCESS_FAULT_LOCAL_FILE;
   return fault == rollout::AccessFault::kPermission ? pb::ACCESS_FAULT_PERMISSION
                                                     : pb::ACCESS_FAULT_OTHER;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/words.h"
+#include "controller/driver/world_observer.h"
 #include "controller/jobs/gathering.h"
 #include "controller/jobs/messages.h"
 #include "controller/model/agent_endpoint.h"
@@ -165,6 +166,19 @@ void AddExpiringCertificate(const std::vector<rollout::EndpointView>& endpoints,
   }
 }
 
+// With the admin certificate, the cluster ignores the password.
+void AddOwnAccess(const Parts& parts, rollout::ClusterSpec spec, bool answers, Look* look) {
+  const std::optional<Time> ends = driver::EndOfCertificate(spec.tls.client_certificate);
+  if (!ends) return;
+  if (*ends < parts.clock->Now() + rollout::kCertificateWarning)
+    ToProto(*ends, look->mutable_client_certificate_expires_at());
+  if (!answers || spec.auth.username.empty()) return;
+  spec.tls.client_certificate = spec.tls.client_key = "";
+  const auto api = parts.cluster_api(spec);
+  if (api.ok() && rollout::FaultOf((*api)->Health().status()) == rollout::AccessFault::kLogin)
+    look->set_refuses_password(true);
+}
+
 Status ReadAnswers(opensearch::ClusterApi& api, const rollout::ClusterSpec& spec, Depth depth,
                    const std::function<void(const ClusterAnswers&)>& progress,
                    ClusterAnswers* answers) {
@@ -228,6 +242,7 @@ Look ReadClusterStatus(const Parts& parts, const rollout::ClusterSpec& spec, Dep
                    /*reads_logs=*/false, &world);
   Look look = DescribeStatus(spec, world, depth, answers.write_blocks);
   if (!status.ok()) SetProblem(status, &look);
+  AddOwnAccess(parts, spec, status.ok(), &look);
   // An endpoint that is down would delay the answer.
   if (status.ok() && world.cluster.nodes.size() >= spec.members.size() &&
       std::ranges::any_of(spec.endpoints, rollout::IsTlsEndpoint) &&

@@ -13,8 +13,12 @@ constexpr const char* kCausePayload = "drover/cause";
 }  // namespace
 
 bool IsOwnFault(AccessFault fault) {
-  return fault == AccessFault::kCertificate || fault == AccessFault::kPermission ||
-         fault == AccessFault::kLogin || fault == AccessFault::kLocalFile;
+  return fault == AccessFault::kCertificate || fault == AccessFault::kPermission || IsCutOff(fault);
+}
+
+bool IsCutOff(AccessFault fault) {
+  return fault == AccessFault::kClientCertificate || fault == AccessFault::kLogin ||
+         fault == AccessFault::kLocalFile;
 }
 
 Status WithFault(Status status, AccessFault fault) {

@@ -15,16 +15,20 @@ enum class AccessFault : uint8_t {
   kNoConnection,
   kAgentUnreachable,  // so it is not known whether its policy allows a tunnel
   kCertificate,
-  kNoTunnel,    // refused by the host's policy, an old agent or a missing route
-  kNoManager,   // 503, because no cluster manager is elected
-  kOverloaded,  // 429 from a circuit breaker
-  kPermission,  // 403
-  kLogin,       // 401
-  kLocalFile,   // the controller cannot read a certificate, key or password
+  kClientCertificate,  // the nodes refuse Drover's
+  kNoTunnel,           // refused by the host's policy, an old agent or a missing route
+  kNoManager,          // 503, because no cluster manager is elected
+  kOverloaded,         // 429 from a circuit breaker
+  kPermission,         // 403
+  kLogin,              // 401
+  kLocalFile,          // the controller cannot read a certificate, key or password
 };
 
 // Whether the fault is in Drover's own files or credentials, so the cluster may well be running.
 bool IsOwnFault(AccessFault fault);
+
+// Whether new credentials cure it.
+bool IsCutOff(AccessFault fault);
 
 Status WithFault(Status status, AccessFault fault);
 AccessFault FaultOf(const Status& status);

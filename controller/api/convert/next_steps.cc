@@ -9,6 +9,7 @@
 #include "common/base/quoting.h"
 #include "controller/api/convert/actions.h"
 #include "controller/api/convert/costs.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/route/next_request.h"
@@ -163,6 +164,10 @@ ActionList NextSteps(const rollout::ClusterSpec& spec, const RecordedSteps& reco
   };
   const std::string& host = condition.lost_host;
   switch (ChooseAdvice(recorded.progress, condition)) {
+    case rollout::Advised::kAccess:
+      if (!rollout::IsOnLocalHost(spec))
+        add("To renew Drover's access.", printed::UpdateCluster(spec.name));
+      break;
     case rollout::Advised::kHost:
       if (condition.is_enrolled)
         add("To see whether " + host + " is back.", "drover host show " + ShellWord(host));

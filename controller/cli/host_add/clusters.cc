@@ -148,6 +148,17 @@ class ClusterRegistrar {
     return local::Login{user, given_->password, given_->source};
   }
 
+  // `nodes` are HOST/PROJECT/SERVICE.
+  static Status NotJoined(const std::vector<std::string>& nodes, const std::string& cluster,
+                          const std::string& answer) {
+    return FailedPrecondition(
+        ListInWords(nodes) + " has not joined cluster " + cluster +
+        (answer.empty() ? "" : " (" + answer + ")") +
+        ". With security, the other nodes must list its certificate in plugins.security.nodes_dn. "
+        "Once it has joined, run this command again. To see why it has not: drover logs " +
+        ShellWord(nodes.front()));
+  }
+
   Status LogIn(SeenCluster& cluster, const ClusterFile* known, ClusterResult& result) {
     std::string user = "admin";
     const bool has_login = known != nullptr && !known->username.empty();
@@ -160,6 +171,9 @@ class ClusterRegistrar {
           session_.Say("The stored password for " + result.name + " works, and stays.");
         return OkStatus();
       }
+      if (const auto added = ServicesNotIn(cluster.file.members, known->members);
+          !added.empty() && refusal.fault == v1::ACCESS_FAULT_OTHER)
+        return NotJoined(added, known->name, refusal.text);
       const bool lacks_file = refusal.fault == v1::ACCESS_FAULT_LOCAL_FILE;
       if (!refusal.IsOfLogin() && !lacks_file)
         return local::ExplainRefusal(result.name, {user, ""}, refusal);
@@ -261,11 +275,19 @@ class ClusterRegistrar {
     if (result.stored_certificate || (known.username.empty() && known.client_certificate.empty()))
       return OkStatus();
     const bool lacks_one = known.client_certificate.empty();
-    DROVER_ASSIGN_OR_RETURN(
-        const ClusterFile file,
-        WithAdminCertificate(session_, known, options_.admin, lacks_one && !options_.yes));
+    const bool expires_soon = !lacks_one && FetchClusterNow(session_, known.name)
+                                                .value_or(v1::Cluster())
+                                                .has_client_certificate_expires_at();
+    if (expires_soon)
+      session_.Say("The stored certificate of " + known.name + " expires soon.", Tone::kWarn);
+    DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
+                            WithAdminCertificate(session_, known, options_.admin,
+                                                 (lacks_one || expires_soon) && !options_.yes));
     result.stored_certificate = file.text != known.text;
     if (result.stored_certificate) return Apply(file, result);
+    if (expires_soon)
+      result.notes.push_back("to replace its admin certificate: " + UpdateCommand(result.name) +
+                             " --admin-certificate FILE --admin-key FILE");
     if (lacks_one)
       result.notes.push_back(
           "a rollback from the snapshot needs the admin certificate, and asks for it. To store it "
@@ -294,8 +316,7 @@ class ClusterRegistrar {
       // Without a login, discovery can only guess which nodes form a cluster.
       const v1::Cluster now = FetchClusterNow(session_, known.name).value_or(v1::Cluster());
       if (std::cmp_less(now.unlisted_nodes_size(), added.size()))
-        return FailedPrecondition(ListInWords(added) + " has not joined cluster " + known.name +
-                                  ". Once it has, run this command again");
+        return NotJoined(added, known.name, "");
       DROVER_ASSIGN_OR_RETURN(file, file.WithMembers(cluster.file.members));
     } else if (gone.empty()) {
       return OkStatus();

@@ -262,9 +262,8 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   };
   if (std::ranges::none_of(report.nodes, &rollout::DiagnosedNode::down)) {
     if (AdviseOnRunningNodes(draft.spec, world, &report)) return report;
-    const bool is_own_fault = world.cluster_fault == rollout::AccessFault::kLocalFile ||
-                              world.cluster_fault == rollout::AccessFault::kLogin;
-    if (!world.cluster_error.empty() && !is_own_fault) AdviseOnSilentNodes(&report);
+    if (!world.cluster_error.empty() && !IsCutOff(world.cluster_fault))
+      AdviseOnSilentNodes(&report);
     // The checks would only wait for the same silent cluster.
     if (AdviseOnFullDisks(leftovers_, &report) && !world.cluster_error.empty()) return report;
     const bool is_new_cluster = AdviseIfNewCluster(history, world, &report);

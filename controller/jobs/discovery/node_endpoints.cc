@@ -131,7 +131,8 @@ Access AccessOf(const NodeContainer& node, const rollout::EndpointView& answer) 
   using rollout::AccessFault;
   if (answer.fault == AccessFault::kLogin || answer.fault == AccessFault::kPermission)
     return Access::kUser;
-  if (answer.fault == AccessFault::kCertificate) return Access::kCertificate;
+  if (answer.fault == AccessFault::kCertificate || answer.fault == AccessFault::kClientCertificate)
+    return Access::kCertificate;
   if (!answer.error.empty() || answer.cluster_uuid.empty() || answer.cluster_uuid == kNoUuid) {
     return Access::kSilent;
   }

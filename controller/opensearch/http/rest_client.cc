@@ -6,6 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/base/quoting.h"
+#include "controller/model/local_host.h"
 #include "controller/opensearch/http/refusal.h"
 #include "controller/opensearch/http/transfer_failure.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -387,6 +388,14 @@ Status RestClient::NoneAnswered(const std::string& request,
   for (const Status& reason : reasons) {
     cause += (cause.empty() ? "" : "; ") + Message(reason);
     fault = std::max(fault, rollout::FaultOf(reason));
+  }
+  // Each node gives the same alert.
+  if (fault == rollout::AccessFault::kClientCertificate) {
+    cause = "the nodes refused the client certificate " + spec_.tls.client_certificate +
+            ": it has expired, or they do not trust its CA";
+    return rollout::WithCause(
+        rollout::WithFault(Unavailable(cause + "; " + rollout::HowToRenewAccess(spec_)), fault),
+        cause);
   }
   const std::string none = "no endpoint of cluster " + spec_.name + " answered " + request;
   if (reasons.empty()) return Unavailable(none);

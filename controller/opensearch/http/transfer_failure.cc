@@ -137,7 +137,8 @@ rollout::AccessFault FaultOfTransfer(const Transfer& transfer, const rollout::Cl
     case CURLE_SSL_CERTPROBLEM:
       return kCertificate;
     default:
-      return DescribeAlert(transfer, spec).empty() ? kOther : kCertificate;
+      if (DescribeAlert(transfer, spec).empty()) return kOther;
+      return spec.tls.client_certificate.empty() ? kCertificate : kClientCertificate;
   }
 }
 

@@ -85,12 +85,10 @@ std::string RemedyOfSilence(const CheckInput& in) {
              printed::Repair(in.spec.name);
     case AccessFault::kLocalFile:
       return "make that file readable for the controller" +
-             (IsOnLocalHost(in.spec) ? ""
-                                     : ", or replace it: " + printed::UpdateCluster(in.spec.name));
+             (IsOnLocalHost(in.spec) ? "" : "; or " + HowToRenewAccess(in.spec));
+    case AccessFault::kClientCertificate:
     case AccessFault::kLogin:
-      if (!IsOnLocalHost(in.spec))
-        return "to enter the password: " + printed::UpdateCluster(in.spec.name);
-      [[fallthrough]];
+      return HowToRenewAccess(in.spec);
     default:
       return EndpointRemedy(
           in, in.world.cluster_fault,

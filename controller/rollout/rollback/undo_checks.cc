@@ -6,6 +6,7 @@
 #include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/demo_certificates.h"
@@ -278,7 +279,8 @@ Finding SourceHolds(const Plan& plan, const World& world) {
 }
 
 // The checks that ask the cluster accept less of one that is down. This one may be running.
-void RefuseWithoutAccess(const World& world, std::vector<CheckResult>* results) {
+void RefuseWithoutAccess(const ClusterSpec& spec, const World& world,
+                         std::vector<CheckResult>* results) {
   std::erase_if(*results, [](const CheckResult& one) {
     return one.id == "B4" || one.id == "B5" || one.id == "B7" || one.id == "B9";
   });
@@ -286,7 +288,8 @@ void RefuseWithoutAccess(const World& world, std::vector<CheckResult>* results) 
   results->insert(results->begin() + 3,
                   Result("B5", "Cluster access",
                          Block("Drover cannot access the cluster: " + world.cluster_error,
-                               std::string("fix that, then try again") +
+                               (IsCutOff(world.cluster_fault) ? HowToRenewAccess(spec)
+                                                              : "fix that, then try again") +
                                    (is_local ? ""
                                              : ". If the new version has broken the login or the "
                                                "certificates, stop the nodes first"))));
@@ -332,7 +335,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   results.push_back(Result("B9", "Node membership", NodesMatchTheCluster(plan, world)));
   results.push_back(CheckFilesAndSpace(plan, world));
   if (const auto left = CheckLeftToOwner(plan, world)) results.push_back(*left);
-  if (IsOwnFault(world.cluster_fault)) RefuseWithoutAccess(world, &results);
+  if (IsOwnFault(world.cluster_fault)) RefuseWithoutAccess(plan.spec, world, &results);
   return results;
 }
 

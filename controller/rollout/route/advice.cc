@@ -48,6 +48,7 @@ ClusterCondition ReportedCondition(const ClusterSpec& spec, const std::vector<Ho
 
 Advised ChooseAdvice(Progress progress, const ClusterCondition& condition) {
   using enum Progress;
+  if (condition.is_cut_off) return Advised::kAccess;
   if (!condition.lost_host.empty()) return Advised::kHost;
   if (progress == kRunning && condition.is_search_down && condition.has_node_down)
     return Advised::kRepair;

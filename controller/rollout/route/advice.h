@@ -35,6 +35,7 @@ struct ClusterCondition {
   bool is_enrolled = true;  // that host
   bool has_node_down = false, has_crashed = false;
   // By the last health check; an ending has none.
+  bool is_cut_off = false;  // Drover needs new credentials
   bool is_search_down = false, has_node_starting = false;
   std::string newest_of_mixed_versions = {};
 };
@@ -43,7 +44,7 @@ struct ClusterCondition {
 ClusterCondition ReportedCondition(const ClusterSpec& spec, const std::vector<HostView>& hosts,
                                    Time now);
 
-enum class Advised : uint8_t { kNothing, kHost, kWait, kRepair, kLastWork, kOneVersion };
+enum class Advised : uint8_t { kNothing, kAccess, kHost, kWait, kRepair, kLastWork, kOneVersion };
 
 Advised ChooseAdvice(Progress progress, const ClusterCondition& condition);
 

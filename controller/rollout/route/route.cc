@@ -404,6 +404,11 @@ class Router {
 };
 
 Route RouteOf(const Situation& situation, const PlanRequest& request, const std::string& by) {
+  // Otherwise the checks of the plan say so.
+  if (!situation.lost_access.empty() && situation.open != nullptr &&
+      request.kind != Kind::kRollback &&
+      std::ranges::none_of(situation.nodes, &NodeSituation::is_down))
+    return {.step = RouteStep::kDecision, .text = situation.lost_access};
   const Router router(situation, request, by);
   return request.repair                    ? router.Repair()
          : request.kind == Kind::kRollback ? router.Back()

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/model/display_name.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/repair/diagnosis.h"
 #include "controller/rollout/returning/join_rules.h"
@@ -167,6 +168,11 @@ Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
   situation.half_replaced = FindHalfReplaced(history);
   situation.emptied = world.unfinished_restore;
   situation.answers = world.cluster_error.empty();
+  if (IsCutOff(world.cluster_fault) && !IsOnLocalHost(spec)) {
+    situation.lost_access = "Drover has no access to " + spec.name + ": " + world.cluster_error;
+    if (world.cluster_fault != AccessFault::kClientCertificate)
+      situation.lost_access += "; " + HowToRenewAccess(spec);
+  }
   for (const Match& match : MatchMembers(spec, world)) {
     situation.nodes.push_back(DescribeNode(match, spec, world, situation));
     if (situation.open != nullptr) AddProgress(*situation.open, &situation.nodes.back());

@@ -42,6 +42,7 @@ struct Situation {
   const Rollout* half_replaced = nullptr;
   std::optional<UnfinishedRestore> emptied = std::nullopt;
   bool answers = false;
+  std::string lost_access = {};  // why the cluster refuses Drover, and what to do
   std::vector<NodeSituation> nodes = {};
   // The snapshot from before an upgrade that has changed some nodes, and is not finished.
   std::optional<SnapshotOrigin> first_snapshot = std::nullopt;

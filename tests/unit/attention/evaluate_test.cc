@@ -399,11 +399,24 @@ TEST_F(AttentionTest, TheItemOfAMissingNodeGivesItsVerdict) {
   ASSERT_EQ(Kinds(), "cluster_node_missing?");
   EXPECT_EQ(First().reason(),
             "logs is up\nn3 has exited: x\nIf it is gone for good: drover host add --cluster logs");
-  EXPECT_EQ(First().command(), "drover repair logs --dry-run");
+  EXPECT_EQ(First().command(), "drover repair logs --plan");
   for (const char* command : {"on", "back"}) logs_.next_steps.Add()->set_command(command);
   ASSERT_EQ(Kinds(), "cluster_node_missing?");
   EXPECT_EQ(First().command(), "on");
   EXPECT_EQ(First().next_steps_size(), 2);
+}
+
+TEST_F(AttentionTest, DroversOwnAccessIsWatched) {
+  auto seen =
+      Proto<pb::Cluster>("health: 'green' nodes: ['n1', 'n2', 'n3'] refuses_password: true");
+  logs_.sample = NextSample(logs_, seen, state_.now);
+  ASSERT_EQ(Kinds(), "cluster_password_refused");
+  EXPECT_EQ(First().command(), "drover host add --cluster logs");
+  seen.clear_refuses_password();
+  seen.mutable_client_certificate_expires_at()->set_seconds(1);
+  logs_.sample = NextSample(logs_, seen, state_.now);
+  ASSERT_EQ(Kinds(), "certificate_expiring");
+  EXPECT_EQ(First().command(), "drover host add --cluster logs");
 }
 
 TEST_F(AttentionTest, AnEmptiedClusterIsCriticalAlthoughItIsGreen) {

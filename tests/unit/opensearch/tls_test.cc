@@ -164,8 +164,11 @@ TEST_F(TlsTest, AsksForAClientCertificate) {
 TEST_F(TlsTest, SaysThatTheClientCertificateIsRefused) {
   Listen(MakeLeaf(authority_), authority_.certificate);
   ShowCertificate(MakeLeaf(MakeAuthority("other CA")));
-  ExpectRefused("it refused the client certificate in tls.client_certificate (" +
-                spec_.tls.client_certificate + ")");
+  const Status status = Ask();
+  EXPECT_EQ(status.code(), StatusCode::kUnavailable);
+  EXPECT_THAT(Message(status),
+              HasSubstr("refused the client certificate " + spec_.tls.client_certificate));
+  EXPECT_EQ(server_->requests().size(), 0U);
 }
 
 TEST_F(TlsTest, NamesAFileThatIsNoCertificate) {

@@ -56,10 +56,11 @@ void JudgeSilentCluster(const std::vector<Match>& matches, const World& world, C
     out->text = "is starting, and does not answer yet";
   } else {
     const AccessFault fault = world.cluster_fault;
-    out->text = fault == AccessFault::kNoManager   ? "has no cluster manager"
-                : fault == AccessFault::kLogin     ? "refuses Drover's login"
-                : fault == AccessFault::kLocalFile ? "could not be asked"
-                                                   : "does not answer Drover";
+    out->text = fault == AccessFault::kNoManager           ? "has no cluster manager"
+                : fault == AccessFault::kLogin             ? "refuses Drover's login"
+                : fault == AccessFault::kClientCertificate ? "refuses Drover's certificate"
+                : fault == AccessFault::kLocalFile         ? "could not be asked"
+                                                           : "does not answer Drover";
     if (down > 0)
       out->text += "; " + std::to_string(down) + " of " + std::to_string(all) + " nodes " +
                    (down == 1 ? "is" : "are") + " down";
