@@ -7,6 +7,7 @@
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_snapshots.h"
 #include "controller/opensearch/snapshots/repositories.h"
+#include "controller/opensearch/write_marks.h"
 
 namespace drover::opensearch {
 namespace {
@@ -100,6 +101,7 @@ rollout::InventorySection ParseMetadata(const nlohmann::json& metadata) {
 rollout::ClusterContents ReadContents(RestClient& client, bool count) {
   rollout::ClusterContents contents;
   ReadMetadata(client, &contents);
+  contents.marks = ReadWriteMarks(client, Checkpoint::kGlobal).value_or(rollout::WriteMarks());
   if (count) contents.documents = CountAfterRefresh(client);
   const auto registered = AskJson(client, {.path = "/_snapshot"});
   contents.repositories_error = registered.ok() ? "" : Message(registered.status());

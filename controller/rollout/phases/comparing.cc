@@ -98,6 +98,7 @@ void RenewInventory(Engine& e, const World& world) {
   if (e.plan().undo && inventory.documents.empty() && !before.documents.empty()) return;
   if (!e.plan().undo && !e.plan().snapshot.empty()) {
     before.sections_at_stop = std::move(inventory.sections);
+    before.marks_at_stop = std::move(inventory.marks);
     inventory = std::move(before);
   }
   e.r().inventory = std::make_shared<const Inventory>(std::move(inventory));

@@ -127,6 +127,7 @@ Inventory TakeInventory(const ClusterSpec& spec, const World& world) {
   Inventory inventory;
   inventory.at = world.at;
   inventory.documents = world.contents.documents;
+  inventory.marks = world.contents.marks;
   for (const IndexView& index : world.cluster.indices) {
     if (index.created_at && inventory.documents.contains(index.name))
       inventory.created[index.name] = static_cast<uint64_t>(ToUnixMillis(*index.created_at));

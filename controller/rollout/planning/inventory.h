@@ -33,6 +33,26 @@ inline constexpr char kServiceSections[] = "services on ";  // followed by a hos
 // Stands for the value of a repository setting that holds a secret.
 inline constexpr char kOmittedSecret[] = "<secret>";
 
+struct ShardMark {
+  uint64_t operations = 0;  // its checkpoint plus one, so a later write has at least this _seq_no
+  uint64_t term = 0;        // its primary term
+  bool operator==(const ShardMark&) const = default;
+};
+
+struct IndexMarks {
+  std::string uuid = {};
+  uint64_t created = 0;  // in Unix milliseconds
+  std::vector<ShardMark> shards = {};
+  bool operator==(const IndexMarks&) const = default;
+};
+
+// What a backup has at least, because they are read before it.
+struct WriteMarks {
+  bool is_read = false;
+  std::map<std::string, IndexMarks> indexes = {};
+  bool operator==(const WriteMarks&) const = default;
+};
+
 struct Inventory {
   Time at{};
   std::map<std::string, InventorySection> sections = {};
@@ -44,6 +64,7 @@ struct Inventory {
   std::map<std::string, uint64_t> created = {};
   // If the rollout takes both a snapshot and volume backups: `sections` for the latter.
   std::map<std::string, InventorySection> sections_at_stop = {};
+  WriteMarks marks = {}, marks_at_stop = {};  // like `sections` and `sections_at_stop`
   bool operator==(const Inventory&) const = default;
 };
 
@@ -54,6 +75,7 @@ struct ClusterContents {
   std::string repositories_error = "they were not requested";
   std::map<std::string, uint64_t> documents = {};
   std::map<std::string, Time> deleted_indices = {};  // the cluster's index graveyard
+  WriteMarks marks = {};
 };
 
 struct World;

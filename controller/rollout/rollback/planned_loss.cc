@@ -77,6 +77,8 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
     undo.expected = *undone.inventory;
     auto at_stop = std::exchange(undo.expected.sections_at_stop, {});
     if (undo.tier == 2 && !at_stop.empty()) ExpectSections(std::move(at_stop), &undo.expected);
+    WriteMarks marks = std::exchange(undo.expected.marks_at_stop, {});
+    if (undo.tier == 2 && !undone.plan->snapshot.empty()) undo.expected.marks = std::move(marks);
   } else if (const RepositoryView& known = undone.plan->repository; known.exists) {
     undo.expected.repositories = {{known.name, known.type, known.settings}};
   }

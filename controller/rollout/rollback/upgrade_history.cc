@@ -321,6 +321,7 @@ Rollout UpgradeHistory::WithSnapshotInventory(Rollout upgrade) const {
   }
   inventory.at = upgrade.snapshot.started_at.value_or(inventory.at);
   inventory.documents = recorded.documents;
+  inventory.marks = recorded.marks;
   plan.documents = is_known ? taker->plan->documents : recorded.documents;
   upgrade.inventory = std::make_shared<const Inventory>(std::move(inventory));
   upgrade.plan = std::make_shared<const Plan>(std::move(plan));

@@ -73,7 +73,11 @@ DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, 
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
-DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created, sections_at_stop)
+DROVER_STORED(rollout::ShardMark, operations, term)
+DROVER_STORED(rollout::IndexMarks, uuid, created, shards)
+DROVER_STORED(rollout::WriteMarks, is_read, indexes)
+DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created, sections_at_stop,
+              marks, marks_at_stop)
 DROVER_STORED(rollout::Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations,
               copies, restore, basis, start_uuid, expected, reverts, nothing_pending, first_attempt,
               documents_of_first_attempt)

@@ -1,0 +1,43 @@
+#include "controller/opensearch/write_marks.h"
+
+#include "controller/opensearch/observe.h"
+#include "controller/opensearch/parse/json_access.h"
+
+namespace drover::opensearch {
+
+StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint checkpoint,
+                                             std::set<ShardOfIndex>* started) {
+  const char* field = checkpoint == Checkpoint::kGlobal ? "global_checkpoint" : "local_checkpoint";
+  DROVER_ASSIGN_OR_RETURN(
+      const nlohmann::json state,
+      AskJson(client, {.path = "/_cluster/state/metadata?filter_path=metadata.indices.*.primary_"
+                               "terms,metadata.indices.*.settings.index.uuid,metadata.indices.*."
+                               "settings.index.creation_date"}));
+  DROVER_ASSIGN_OR_RETURN(
+      const nlohmann::json stats,
+      AskJson(client,
+              {.path = std::string("/_stats/docs?level=shards&expand_wildcards=all&forbid_closed_"
+                                   "indices=false&filter_path=indices.*.shards.*.routing.primary,"
+                                   "indices.*.shards.*.seq_no.") +
+                       field}));
+  rollout::WriteMarks marks{.is_read = true};
+  for (const auto& [name, index] : At(state, {"metadata", "indices"}).items()) {
+    rollout::IndexMarks& mark = marks.indexes[name];
+    mark.uuid = Text(At(index, {"settings", "index", "uuid"}));
+    mark.created = Unsigned(At(index, {"settings", "index", "creation_date"}));
+    for (size_t shard = 0; shard < At(index, {"primary_terms"}).size(); ++shard) {
+      const std::string number = std::to_string(shard);
+      rollout::ShardMark& own = mark.shards.emplace_back();
+      own.term = Unsigned(At(index, {"primary_terms", number.c_str()}));
+      for (const auto& copy : At(stats, {"indices", name.c_str(), "shards", number.c_str()})) {
+        const nlohmann::json& reached = At(copy, {"seq_no", field});
+        if (!Truth(At(copy, {"routing", "primary"})) || !reached.is_number()) continue;
+        own.operations = static_cast<uint64_t>(std::max<int64_t>(Integer(reached) + 1, 0));
+        if (started != nullptr) started->emplace(name, shard);
+      }
+    }
+  }
+  return marks;
+}
+
+}  // namespace drover::opensearch
