@@ -53,6 +53,7 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
            .pull = [this](const auto& image, const auto& progress,
                           const auto& stop) { return images_.PullFor(image, progress, stop); },
            .define = std::bind_front(&ComposeVerbs::DefineRehearsal, this),
+           .retained = &retained_,
            .directory = parts.state_dir + "/rehearsal"}) {}
 
 StatusOr<ContainerPreview> ComposeVerbs::DefineRehearsal(const v1::StartRehearsal& start,

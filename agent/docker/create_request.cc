@@ -223,6 +223,8 @@ StatusOr<std::string> IsolatedRequest(const std::string& request, const Isolatio
     body["Labels"] = isolation.labels;
     body["Env"] = WithVariables(body["Env"], isolation.environment);
     body["Healthcheck"] = {{"Test", {"NONE"}}};
+    if (!isolation.command.empty())
+      body.update({{"Entrypoint", isolation.command}, {"Cmd", json::array()}});
     IsolateFromHost(body["HostConfig"], StringOf(body["Hostname"]), isolation);
     return body.dump();
   });

@@ -54,6 +54,7 @@ struct Isolation {
   // For hard links to files that are in use: it cannot change a file's owner or mode by its path.
   bool keeps_owners = false;
   bool podman = false;
+  std::vector<std::string> command = {};  // if set, it replaces the entrypoint
 };
 
 // The same container without a network, ports, devices, the host's namespaces, a restart policy,

@@ -31,6 +31,8 @@ inline constexpr char kRehearsalCopy[] = "rehearsal-copy";
 inline constexpr char kIsolatedRehearsal[] = "isolated-rehearsal";
 // RestoreVolume and SetAsideVolume find the data of a service without a container.
 inline constexpr char kConfiguredVolumes[] = "configured-volumes";
+// Starts a rehearsal's node on a copy of retained data.
+inline constexpr char kRetainedCopy[] = "retained-copy";
 
 inline constexpr const char* kAll[] = {kMoveData,
                                        kGuardedRecreate,
@@ -44,7 +46,8 @@ inline constexpr const char* kAll[] = {kMoveData,
                                        kNodeReturn,
                                        kRehearsalCopy,
                                        kConfiguredVolumes,
-                                       kIsolatedRehearsal};
+                                       kIsolatedRehearsal,
+                                       kRetainedCopy};
 
 }  // namespace drover::capability
 

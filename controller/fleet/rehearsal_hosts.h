@@ -20,6 +20,8 @@ struct RehearsalCopy {
   double max_used_percent = 100;
   uint64_t min_free_bytes = 0;
   bool full_copy = false;
+  // These need capability::kRetainedCopy.
+  std::string retained = {}, bootstrap_home = {};
 };
 
 struct RehearsalOrder {

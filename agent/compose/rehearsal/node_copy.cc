@@ -15,6 +15,7 @@
 #include "agent/volumes/cold_copy.h"
 #include "agent/volumes/descriptor.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -24,6 +25,14 @@ constexpr char kNodesDirectory[] = "nodes";
 // In kKeptFolder, if files can be linked only within their volume. A record names that volume.
 constexpr char kCopyInVolume[] = ".rehearsal";
 constexpr char kVolumeRecord[] = "volume-";
+// Its arguments are OpenSearch's home, the data paths, and where opensearch.yml can be. What it
+// writes must belong to the node's user, also if the image starts as root. The tool ignores
+// settings in the environment, and refuses a node that cannot be the cluster manager.
+constexpr char kBootstrapScript[] = R"sh(
+for file in "${@:2}"; do [[ -f $file ]] && export OPENSEARCH_PATH_CONF=${OPENSEARCH_PATH_CONF:-${file%/*}}; done
+as=(); [[ $EUID == 0 ]] && as=(chroot "--userspec=$(stat -c %u:%g "${1%%,*}/nodes")" /)
+roles=$(printenv node.roles)
+echo y | "${as[@]}" "$0/bin/opensearch-node" unsafe-bootstrap "-Epath.data=$1" ${roles:+"-Enode.roles=$roles"})sh";
 
 bool IsOnSameDisk(const std::string& one, const std::string& other) {
   struct stat first {};
@@ -62,8 +71,9 @@ Status NodeCopy::CheckDisks() const {
   return OkStatus();
 }
 
-Status NodeCopy::CopyPart(const std::string& path, const std::string& source,
-                          const StopRequest& stop, uint64_t* full_copy_bytes) {
+Status NodeCopy::CopyPart(const std::string& path, const std::string& volume,
+                          const std::string& source, const StopRequest& stop,
+                          uint64_t* full_copy_bytes) {
   const WriteOnceFiles write_once{{order_.write_once().begin(), order_.write_once().end()}};
   DROVER_ASSIGN_OR_RETURN(const Descriptor top, OpenFolder(source));
   // The copy of a symbolic link could lead to the live data.
@@ -86,9 +96,10 @@ Status NodeCopy::CopyPart(const std::string& path, const std::string& source,
   Part part{path, source, directory_ + "/data-" + number};
   if (cost.directory == source) {
     DROVER_RETURN_IF_ERROR(
-        WriteFileAtomically(directory_ + "/" + kVolumeRecord + number, source, 0600));
-    part.copy = source + "/" + kKeptFolder + "/" + kCopyInVolume;
-    DROVER_ASSIGN_OR_RETURN(const Descriptor kept, MakeFolderIn(top, kKeptFolder, part.copy));
+        WriteFileAtomically(directory_ + "/" + kVolumeRecord + number, volume, 0600));
+    part.copy = volume + "/" + kKeptFolder + "/" + kCopyInVolume;
+    DROVER_ASSIGN_OR_RETURN(const Descriptor root, OpenFolder(volume));
+    DROVER_ASSIGN_OR_RETURN(const Descriptor kept, MakeFolderIn(root, kKeptFolder, part.copy));
     DROVER_RETURN_IF_ERROR(MakeFolderIn(kept, kCopyInVolume, part.copy).status());
   } else {
     std::filesystem::create_directory(part.copy);
@@ -103,14 +114,15 @@ Status NodeCopy::CopyPart(const std::string& path, const std::string& source,
   return OkStatus();
 }
 
-Status NodeCopy::CopyData(const ContainerDetail& node, const StopRequest& stop,
-                          uint64_t* full_copy_bytes) {
+Status NodeCopy::CopyData(const ContainerDetail& node, const std::string& retained,
+                          const StopRequest& stop, uint64_t* full_copy_bytes) {
   std::filesystem::create_directories(directory_);
   std::filesystem::permissions(directory_, std::filesystem::perms::owner_all);
   for (const std::string& path : order_.data_paths()) {
     DROVER_ASSIGN_OR_RETURN(const std::string source,
                             FolderAt(engine_, node, path, /*to_change=*/false));
-    DROVER_RETURN_IF_ERROR(CopyPart(path, source, stop, full_copy_bytes));
+    DROVER_RETURN_IF_ERROR(
+        CopyPart(path, source, retained.empty() ? source : retained, stop, full_copy_bytes));
   }
   return OkStatus();
 }
@@ -132,6 +144,13 @@ StatusOr<std::string> NodeCopy::Start(const std::string& name, const v1::StartRe
         {"bind", "", part.copy + "/" + kNodesDirectory, part.path + "/" + kNodesDirectory});
   }
   isolation.environment = {start.environment().begin(), start.environment().end()};
+  if (const std::string& home = start.copy().bootstrap_home(); !home.empty() && !parts_.empty()) {
+    std::vector<std::string> paths;
+    std::ranges::transform(parts_, std::back_inserter(paths), &Part::path);
+    isolation.command = {"bash", "-c", kBootstrapScript, home, drover::Joined(paths, ",")};
+    isolation.command.insert(isolation.command.end(), start.settings().paths().begin(),
+                             start.settings().paths().end());
+  }
   isolation.cpu_shares = kLowCpuShares;
   isolation.io_weight = kLowIoWeight;
   isolation.keeps_owners = shares_files_;

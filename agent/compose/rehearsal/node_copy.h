@@ -20,7 +20,9 @@ class NodeCopy {
       : engine_(engine), directory_(std::move(directory)), order_(std::move(order)) {}
 
   // Sets `full_copy_bytes` if it fails only because the order allows no full copy.
-  Status CopyData(const ContainerDetail& node, const StopRequest& stop, uint64_t* full_copy_bytes);
+  // `retained` is a directory in the node's volume that takes the place of its data; may be empty.
+  Status CopyData(const ContainerDetail& node, const std::string& retained, const StopRequest& stop,
+                  uint64_t* full_copy_bytes);
 
   // Starts a container on that data, and returns its ID. `isolation` has its image and labels.
   // `member` is the ID of the live container.
@@ -39,8 +41,8 @@ class NodeCopy {
     std::string copy;
   };
 
-  Status CopyPart(const std::string& path, const std::string& source, const StopRequest& stop,
-                  uint64_t* full_copy_bytes);
+  Status CopyPart(const std::string& path, const std::string& volume, const std::string& source,
+                  const StopRequest& stop, uint64_t* full_copy_bytes);
 
   Engine* const engine_;
   const std::string directory_;

@@ -13,6 +13,7 @@
 #include "agent/compose/rehearsal/settings_file.h"
 #include "agent/docker/image_store.h"
 #include "common/base/log.h"
+#include "common/base/retained_image.h"
 #include "common/health/node_log.h"
 #include "common/rpc/proto_time.h"
 
@@ -224,7 +225,15 @@ StatusOr<std::string> Rehearsals::StartOnCopy(Present& present, const ContainerD
     const auto copy =
         std::make_shared<NodeCopy>(parts_.engine, parts_.directory, present.order.copy());
     uint64_t full_copy_bytes = 0;
-    const Status copied = copy->CopyData(member, present.stop, &full_copy_bytes);
+    KeptVolumes::Kept retained;
+    std::shared_lock<std::shared_mutex> no_removal;
+    if (const v1::StartRehearsal& order = present.order; !order.copy().retained().empty()) {
+      no_removal = parts_.retained->BlockRemoval();
+      DROVER_ASSIGN_OR_RETURN(retained,
+                              parts_.retained->kept_volumes().Find(
+                                  {order.project(), order.service(), order.copy().retained()}));
+    }
+    const Status copied = copy->CopyData(member, retained.path, present.stop, &full_copy_bytes);
     const std::lock_guard lock(mutex_);
     present.full_copy_bytes = full_copy_bytes;
     DROVER_RETURN_IF_ERROR(copied);
@@ -241,9 +250,15 @@ Status Rehearsals::Make(Present& present, const ContainerDetail& member) {
     const std::lock_guard lock(mutex_);
     present.progress = "pulling the image: " + progress.text();
   };
-  if (order.round() == 0) DROVER_RETURN_IF_ERROR(parts_.pull(order.image(), tell, present.stop));
+  std::string image = order.current() ? LocalImageId(parts_.engine, member) : order.image();
+  const std::string& retained = order.copy().retained();
+  // The rollback has given the tag of a built image to the previous build.
+  if (const std::string own = RetainedImage(order.project(), order.service(), retained);
+      !retained.empty() && parts_.engine->InspectImage(own).ok())
+    image = own;
+  if (order.round() == 0 && (retained.empty() || !parts_.engine->InspectImage(image).ok()))
+    DROVER_RETURN_IF_ERROR(parts_.pull(order.image(), tell, present.stop));
   if (present.stop.canceled) return Aborted("The rehearsal was canceled");
-  const std::string image = order.current() ? LocalImageId(parts_.engine, member) : order.image();
   DROVER_ASSIGN_OR_RETURN(const std::string id, order.has_copy()
                                                     ? StartOnCopy(present, member, image)
                                                     : StartEmpty(present, member, image));

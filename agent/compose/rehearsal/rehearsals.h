@@ -9,6 +9,7 @@
 #include <mutex>
 #include <string>
 
+#include "agent/compose/operations/retained_data.h"
 #include "agent/compose/verbs.h"
 #include "agent/docker/container_http.h"
 #include "agent/docker/engine.h"
@@ -42,6 +43,7 @@ class Rehearsals {
                                              const ContainerDetail& member,
                                              const std::string& image_id, const StopRequest& stop)>
         define;
+    RetainedData* retained = nullptr;
     std::string directory;  // for a copy, and for files of settings
     std::function<SteadyTime()> now = std::chrono::steady_clock::now;
   };

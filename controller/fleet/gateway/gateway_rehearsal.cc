@@ -85,6 +85,8 @@ void Gateway::StartRehearsal(const std::string& host, const std::string& id,
     copy.set_max_used_percent(order.copy->max_used_percent);
     copy.set_min_free_bytes(order.copy->min_free_bytes);
     copy.set_full_copy(order.copy->full_copy);
+    copy.set_retained(order.copy->retained);
+    copy.set_bootstrap_home(order.copy->bootstrap_home);
   }
   AskRehearsal(host, std::move(step), std::move(done));
 }

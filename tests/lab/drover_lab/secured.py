@@ -32,6 +32,11 @@ DOCKERFILE = """ARG PLAIN
 FROM ${PLAIN}
 COPY --chown=1000 home/ /usr/share/opensearch/
 """
+NODE_TOOL = """#!/bin/bash
+home=/usr/share/opensearch
+exec java -Dopensearch.path.home=$home "-Dopensearch.path.conf=${OPENSEARCH_PATH_CONF:-$home/config}" \\
+  -Dopensearch.distribution.type=docker -cp "$home/lib/*" org.opensearch.cluster.coordination.NodeToolCli "$@"
+"""
 # In the form of environment variables, as the plain settings of a node are given.
 NODE_SETTINGS = (
     "plugins.security.ssl.transport.pemcert_filepath=certs/node.pem",
@@ -128,7 +133,7 @@ def _mark(version: str) -> Path:
 
 def _recipe() -> str:
     stand_in = hashlib.sha256("".join(f.read_text(encoding="utf-8") for f in sorted(RULE_FRAMEWORK.glob("*.java"))).encode())
-    return f"{base_image.tag()} {images.recipe_hash()} {DOCKERFILE} {COLLECTIONS} {stand_in.hexdigest()}"
+    return f"{base_image.tag()} {images.recipe_hash()} {DOCKERFILE} {NODE_TOOL} {COLLECTIONS} {stand_in.hexdigest()}"
 
 
 def _make(version: str, environment: dict) -> None:
@@ -147,6 +152,7 @@ def _make(version: str, environment: dict) -> None:
         shutil.move(plugin / "config", context / "home/config/opensearch-security")
         if "rule-framework" in (plugin / "plugin-descriptor.properties").read_text(encoding="utf-8"):
             _add_rule_framework(version, context / "home/modules/rule-framework")
+        write_file(context / "home/bin/opensearch-node", NODE_TOOL, mode=0o755)
         write_file(context / "Dockerfile", DOCKERFILE)
         say(f"building {reference}")
         run([DOCKER, "build", "--network", "none", "--build-arg", f"PLAIN={images.reference(version)}",
