@@ -45,6 +45,7 @@
 #include "controller/metrics/numbers.h"
 #include "controller/opensearch/cluster_api.h"
 #include "controller/opensearch/http/ask_urls.h"
+#include "controller/opensearch/http/rest_client.h"
 #include "controller/store/postgres.h"
 #include "controller/store/store.h"
 
@@ -296,10 +297,9 @@ Status Controller::Build() {
   parts.clusters = store.get();
   parts.rollouts = store.get();
   parts.cluster_api = cluster_api;
-  parts.reindex_api = [tunnels = gateway.get()](const rollout::ClusterSpec& spec) {
-    return opensearch::MakeRestReindexApi(spec, tunnels);
-  };
+  parts.reindex_api = std::bind_front(opensearch::MakeRestReindexApi, gateway.get());
   parts.rehearsal_node = opensearch::MakeRestRehearsalNode;
+  parts.rest_client = std::bind_front(opensearch::MakeRestClient, gateway.get());
   parts.parse_cluster_file = clusterfile::ParseClusterFile;
   parts.write_cluster_file = clusterfile::WriteClusterFile;
   parts.clock = &clock;

@@ -62,6 +62,8 @@ std::string UpdateCluster(const std::string& cluster) {
 
 std::string RevokeHost(const std::string& host) { return CommandOn("host revoke", host); }
 
+std::string KeepWrites(const std::string& cluster) { return Rollback(cluster) + " --keep-writes"; }
+
 std::string HowToRetire(const std::string& cluster, const std::string& host) {
   return "run " + RevokeHost(host) + ", and then remove its nodes with " + UpdateCluster(cluster);
 }

@@ -39,6 +39,7 @@ std::string Log(const std::string& host, const std::string& project, const std::
 std::string UpdateCluster(const std::string& cluster);
 std::string RevokeHost(const std::string& host);
 // Completes "If the host is gone for good, …".
+std::string KeepWrites(const std::string& cluster);
 std::string HowToRetire(const std::string& cluster, const std::string& host);
 
 }  // namespace drover::printed

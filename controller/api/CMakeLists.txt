@@ -57,5 +57,5 @@ drover_room(drover_api
     server/stream.cc
     server/unary.cc
     hosts/expired_backups.cc
-  DEPENDS drover_attention drover_jobs drover_driver drover_convert drover_opensearch drover_campaign drover_rollout drover_rpc drover_crypto drover_control_proto
+  DEPENDS drover_attention drover_kept_writes drover_jobs drover_driver drover_convert drover_opensearch drover_campaign drover_rollout drover_rpc drover_crypto drover_control_proto
           drover_base)

@@ -12,7 +12,7 @@ drover_room(drover_cli
     render/member_grid.cc render/operators.cc render/outlook.cc render/plan.cc render/rehearsal.cc render/rollout.cc
     render/attention.cc render/drain.cc render/setup.cc render/status.cc render/table.cc render/text.cc
     render/service_names.cc render/short/short_ending.cc render/short/short_plan.cc render/short/step_log.cc
-    commands/follow_route.cc commands/rollback.cc help.cc commands/repair.cc render/repair.cc local/stopped_project.cc
+    commands/follow_route.cc commands/rollback.cc commands/keep_writes.cc render/kept_writes.cc help.cc commands/repair.cc render/repair.cc local/stopped_project.cc
     commands/cluster_access.cc commands/cluster_apply.cc commands/cluster_now.cc render/verdict.cc commands/keep_backups.cc commands/outdated.cc
     unattended/failed_rollout.cc unattended/final_health.cc unattended/unattended.cc
     backup/backup.cc backup/failed_uploads.cc backup/restic.cc backup/restore.cc

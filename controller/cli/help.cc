@@ -97,7 +97,8 @@ std::string ShortHelp(const std::string& command) {
       {"drover status", {"Show health, and what to do next.", "[CLUSTER]", kPasswordOption}},
       {"drover rollback",
        {"Go back to the previous version. It first shows any data that would be lost.", "CLUSTER",
-        asking + kContinueOption + kPasswordOption}},
+        asking + "  --keep-writes         Then copy back what was written since the backup\n" +
+            kContinueOption + kPasswordOption}},
       {"drover repair",
        {"Find out why a node is down, and start it on a version that works.", "CLUSTER",
         asking + kPasswordOption}},

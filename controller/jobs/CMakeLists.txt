@@ -48,3 +48,14 @@ drover_room(drover_jobs
     discovery/seed_groups.cc
     selection.cc
   DEPENDS drover_messages drover_index_calls drover_driver drover_opensearch drover_rollout drover_rpc drover_control_proto drover_base)
+
+drover_room(drover_kept_writes
+  SOURCES
+    kept_writes/documents.cc
+    kept_writes/keep_plan.cc
+    kept_writes/keep_run.cc
+    kept_writes/retained_node.cc
+    kept_writes/shard_choice.cc
+    kept_writes/shard_copy.cc
+    kept_writes/target_index.cc
+  DEPENDS drover_jobs)

@@ -21,6 +21,10 @@
 #include "controller/store/cluster_store.h"
 #include "controller/store/rollout_store.h"
 
+namespace drover::opensearch {
+class RestClient;
+}  // namespace drover::opensearch
+
 namespace drover::jobs {
 
 class Controllers;
@@ -64,6 +68,7 @@ struct Parts {
   opensearch::ClusterApiFactory cluster_api;
   opensearch::ReindexApiFactory reindex_api;
   opensearch::RehearsalNodeFactory rehearsal_node;
+  std::function<std::shared_ptr<opensearch::RestClient>(const rollout::ClusterSpec&)> rest_client;
   ParseClusterFileFunction parse_cluster_file;
   WriteClusterFileFunction write_cluster_file;
   Clock* clock = nullptr;

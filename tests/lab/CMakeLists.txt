@@ -92,6 +92,8 @@ drover_lab_script(lab_writing_clients lab writing_clients_test.py ${PROJECT_BINA
 foreach(name each_method_with_security at_the_pause_of_a_major_upgrade)
   drover_lab_script(lab_writing_${name} lab-all writing_clients_test.py ${PROJECT_BINARY_DIR}/bin LongTest.test_${name})
 endforeach()
+drover_lab_script(lab_keep_writes lab keep_writes_test.py ${PROJECT_BINARY_DIR}/bin OneNodeTest)
+drover_lab_script(lab_keep_writes_later lab-all keep_writes_test.py ${PROJECT_BINARY_DIR}/bin LongTest EarlierUpgradeTest)
 drover_lab_script(lab_model_cases lab-all model_test.py ${PROJECT_BINARY_DIR}/bin CasesTest)
 drover_lab_script(lab_model_contract lab-all model_test.py ${PROJECT_BINARY_DIR}/bin ContractTest)
 set_tests_properties(lab_model_cases PROPERTIES TIMEOUT 5400)

@@ -10,7 +10,7 @@ TOKEN = re.compile(r"""//.*|'\\?.'|((?:"(?:[^"\\\n]|\\.)*"\s*)+)""")
 NUMBER = re.compile(r"\d+(?:\.\d+)?")
 EVENT_KIND = re.compile(r"[a-z_]+\.[a-z_]*")
 # The first argument of the functions that record an event, and the first field of a Record.
-RECORDED = re.compile(r'(?:\b(?:Say|Record|EventOf)\(|\.kind = |\.Add\(\{|\{(?="[^"]*", "", "",))([^,;]*)')
+RECORDED = re.compile(r'(?:\b(?:Say|Record|EventOf)\(|\.kind = |Event\[\] = |\.Add\(\{|\{(?="[^"]*", "", "",))([^,;]*)')
 RECOVERY = re.compile(
     r"drover (upgrade|restart|rollback|repair|cluster adopt|rollout ($|pause|resume|approve|abort|close|revert|rollback))")
 SPELL_COMMANDS = {

@@ -57,6 +57,7 @@ std::string_view SummaryOf(std::string_view method) {
       {"PrepareRepository", "Show the changes that each host needs for a snapshot repository"},
       {"ProveSnapshot", "Test a snapshot by restoring some indexes under temporary names"},
       {"Rehearse", "Open the data and compare searches on a temporary node of another version"},
+      {"KeepWrites", "Copy the writes that a rollback has lost from the retained data"},
       {"ReindexIndexes", "Reindex old indexes so that the next major version can open them"},
       {"RemoveCluster", "Unregister a cluster; its nodes, snapshots and history are kept"},
       {"RemoveLeftover", "Permanently delete a volume backup or retained data"},

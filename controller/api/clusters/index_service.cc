@@ -5,6 +5,7 @@
 
 #include "controller/api/server/stream.h"
 #include "controller/api/server/unary.h"
+#include "controller/jobs/kept_writes/keep_run.h"
 #include "controller/jobs/messages.h"
 #include "controller/jobs/reindex/reindex_run.h"
 #include "controller/rollout/planning/paths.h"
@@ -92,6 +93,27 @@ Handler IndexService::ReindexIndexes() {
         };
         return std::make_unique<jobs::ReindexRun>(std::move(api), indexes, question.keep_old(),
                                                   std::move(*hold), poll_, later, leave);
+      });
+}
+
+Handler IndexService::KeepWrites() {
+  return Streaming<pb::KeepWritesRequest, pb::KeepWritesResponse>(
+      [this](
+          const Caller& caller, const auto& question,
+          const auto& stream) -> StatusOr<std::unique_ptr<jobs::Source<pb::KeepWritesResponse>>> {
+        StatusOr<std::unique_ptr<driver::ClusterLock>> lock = nullptr;
+        if (!question.dry_run())
+          lock = parts_.coordinator->LockCluster(question.cluster(), "a copy of retained writes");
+        if (!lock.ok()) {
+          stream->Stop(jobs::ClusterBusy(lock.status()));
+          return lock.status();
+        }
+        DROVER_ASSIGN_OR_RETURN(jobs::KeepPlan plan,
+                                jobs::PlanKeepWrites(parts_, question.cluster()));
+        return jobs::StartKeepingWrites(parts_, std::move(plan), caller.name, *std::move(lock),
+                                        [this, weak = std::weak_ptr(stream)](Millis delay) {
+                                          return PokeLater(desk_, weak, delay);
+                                        });
       });
 }
 

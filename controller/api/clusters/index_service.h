@@ -18,6 +18,7 @@ class IndexService final : public Service {
 
   Handler ListIndexes();
   Handler ReindexIndexes();
+  Handler KeepWrites();
 
  private:
   Desk& desk_;

@@ -22,7 +22,6 @@ using SnapshotChoice = rollout::RehearsalRequest::Snapshot;
 
 constexpr size_t kSample = 2;
 constexpr size_t kLargestSample = 1000;
-constexpr Millis kInspectTimeout{30'000};
 
 StatusOr<std::vector<jobs::Search>> GivenSearches(const pb::RehearseRequest& request) {
   constexpr int kMostSearches = 1000;
@@ -210,12 +209,7 @@ Status AskHost(fleet::Agents& agents, const rollout::RehearsalPlan& plan) {
   question.verbs = {"Rehearse"};
   // Compose's dry run defines the container.
   if (plan.IsOnCopy()) question.verbs.emplace_back("UpService");
-  DROVER_ASSIGN_OR_RETURN(
-      const rollout::ProjectView project,
-      driver::AwaitAgent<rollout::ProjectView>(2 * kInspectTimeout, [&](auto done) {
-        agents.InspectProject(plan.host, plan.project, question, kInspectTimeout, std::move(done));
-      }));
-  return rollout::CheckHost(plan, project);
+  return jobs::AskHost(agents, plan.host, plan.project, question);
 }
 
 rollout::Record EventOf(const std::string& kind, const std::string& text, const std::string& by,

@@ -412,6 +412,10 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
       offer.Show();
       if (rollout.phase == Phase::kSucceeded && offer.CanRollBack()) offer.RollBack();
       offer.Revert();
+      if (CanKeepWrites(*rollout.plan)) {
+        offer.Add(pb::ACTION_PURPOSE_KEEP_WRITES, "Copies the writes that it has set aside.",
+                  printed::KeepWrites(rollout.plan->spec.name));
+      }
       // The upgrade that is back had not reached these nodes.
       if (rollout.plan->Reverts() && !rollout.plan->others.empty()) {
         offer.Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",

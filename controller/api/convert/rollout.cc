@@ -13,6 +13,7 @@
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 
 namespace drover::api {
@@ -356,6 +357,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
     out->set_undoes(plan.undo->rollout);
     out->set_tier(Count(plan.undo->tier));
     out->set_loss(plan.undo->loss);
+    if (CanKeepWrites(plan)) out->set_can_keep_writes(true);
     out->set_reverts(plan.undo->reverts);
   }
 }

@@ -80,6 +80,7 @@ const std::vector<Rpc>& Rpcs() {
       DROVER_RPC(RolloutService, RollBackRollout, kAdmin, kRemote),
       DROVER_RPC(RolloutService, WaiveCheck, kAdmin, kLocal),
       DROVER_RPC(IndexService, ListIndexes, kViewer, kRemote),
+      DROVER_RPC(IndexService, KeepWrites, kAdmin, kRemote),
       // Old indexes are deleted.
       DROVER_RPC(IndexService, ReindexIndexes, kAdmin, kRemote),
       DROVER_RPC(SnapshotService, CreateSnapshot, kOperator, kRemote),

@@ -1,7 +1,9 @@
 #include <optional>
 #include <vector>
 
+#include "common/base/printed_commands.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/commands/keep_writes.h"
 #include "controller/cli/facts.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
@@ -105,6 +107,10 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
   } else if (one.kind() == v1::LEFTOVER_KIND_KEPT_VOLUME) {
     session.Say("\nThis data was set aside by a rollback, and may hold writes that it discarded.",
                 Tone::kWarn);
+    if (RetainedWithWrites(session, one.cluster()) == one.name())
+      session.Say("Its writes have not all been kept. To do that first: " +
+                      printed::KeepWrites(one.cluster()),
+                  Tone::kWarn);
   } else if (!one.rollout().empty() && !one.temporary()) {
     session.Say("\nWithout it, a rollback of " + Sanitize(one.rollout()) + " may be impossible.",
                 Tone::kWarn);

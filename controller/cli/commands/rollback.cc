@@ -1,8 +1,10 @@
 // `drover rollback`, which has a goal, and `drover rollout rollback` and `revert`, which name a
 // rollout.
 #include <algorithm>
+#include <utility>
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/follow_route.h"
+#include "controller/cli/commands/keep_writes.h"
 #include "controller/cli/commands/plan.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/planning.h"
@@ -77,6 +79,11 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   if (const grpc::Status found = FindCluster(session, cluster); !found.ok())
     return session.Fail(found);
   RollBackArgs args = given;
+  if (args.keep_writes && args.detach)
+    return session.Fail("--keep-writes works only while the command runs, so omit --detach");
+  if (std::exchange(args.keep_writes, false))
+    return RollBackAndKeepWrites(session, cluster, args,
+                                 [&] { return RollBackLastUpgrade(session, args); });
   args.id = "/";  // matches nothing; to release 8d5fa22, an empty ID is a prefix of every ID
   args.cluster = cluster;
   // With a tier, the owner has chosen the step.
@@ -175,6 +182,8 @@ void AddRollBack(ArgParser& app, Command& selected) {
   AddName(sub, "name", args->id, "CLUSTER", "Cluster name");
   AddRollBackOptions(sub, *args);
   AddContinue(sub, args->may_continue);
+  sub->add_flag("--keep-writes", args->keep_writes,
+                "Afterwards, copy what was written since the backup into the restored cluster");
   OnRun(sub, selected, args, &RollBackLastUpgrade);
   Declare(sub, selected, {.path = local::PathUse::kHistory});
 }

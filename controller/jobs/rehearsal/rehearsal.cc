@@ -56,10 +56,6 @@ Status CheckRepository(const RepositoryView& repository, const Match& match) {
       ": nothing is mounted there, so the rehearsal container cannot read it");
 }
 
-Watermark WatermarkOf(const ClusterObservation& cluster) {
-  return cluster.disk_threshold_enabled ? ParseWatermark(HighWatermarkOf(cluster)) : Watermark();
-}
-
 // What must stay free besides the indexes. A live node may use the same disk.
 uint64_t DiskReserve(const DiskView& disk, const Watermark& mark) {
   const double kept = std::max(
@@ -160,30 +156,6 @@ StatusOr<Match> ChooseMember(const RehearsalRequest& request, const ClusterSpec&
   });
 }
 
-// `plan` has the settings that depend on its source of data. An image may read either variables or
-// opensearch.yml, so each setting goes into both.
-void AddCommonSettings(const std::string& id, const NodeView& node, RehearsalPlan* plan) {
-  const bool has_security = node.plugins && node.plugins->contains("opensearch-security");
-  plan->settings.insert({{std::string("node.attr.") + kRehearsalAttribute, id},
-                         {"http.port", "9200"},
-                         // Every free byte may be used: nobody else's indexes are on it.
-                         {"cluster.routing.allocation.disk.threshold_enabled", "false"},
-                         {"plugins.security.disabled", has_security ? "true" : ""}});
-  for (const std::string prefix : {"network.", "http.", "transport."}) {
-    for (const char* name : {"host", "bind_host", "publish_host"})
-      plan->settings[prefix + name] = "127.0.0.1";
-  }
-  // The official entrypoint ignores an empty variable, and fails if two give one setting.
-  plan->environment.insert({{"DISABLE_SECURITY_PLUGIN", has_security ? "false" : "true"},
-                            {"DISABLE_INSTALL_DEMO_CONFIG", "true"},
-                            {"DISABLE_PERFORMANCE_ANALYZER_AGENT_CLI", "true"}});
-  plan->environment.insert(plan->settings.begin(), plan->settings.end());
-  const std::string home = HomeOf(node).empty() ? kHome : HomeOf(node);
-  // Wazuh's images have had it in both places.
-  plan->settings_files.push_back(home + "/config/opensearch.yml");
-  plan->settings_files.push_back(home + "/opensearch.yml");
-}
-
 StatusOr<Version> TargetOf(const RehearsalRequest& request) {
   if (const std::optional<Version> to = ParseVersion(request.to_version)) return *to;
   return InvalidArgument("--to '" + request.to_version +
@@ -249,6 +221,36 @@ void DescribeNode(const std::string& id, const Match& match, const Version& to,
 
 }  // namespace
 
+Watermark WatermarkOf(const ClusterObservation& cluster) {
+  return cluster.disk_threshold_enabled ? ParseWatermark(HighWatermarkOf(cluster)) : Watermark();
+}
+
+std::string HomeOrDefault(const NodeView& node) {
+  return HomeOf(node).empty() ? kHome : HomeOf(node);
+}
+
+void AddCommonSettings(const std::string& id, const NodeView& node, RehearsalPlan* plan) {
+  const bool has_security = node.plugins && node.plugins->contains("opensearch-security");
+  plan->settings.insert({{std::string("node.attr.") + kRehearsalAttribute, id},
+                         {"http.port", "9200"},
+                         // Every free byte may be used: nobody else's indexes are on it.
+                         {"cluster.routing.allocation.disk.threshold_enabled", "false"},
+                         {"plugins.security.disabled", has_security ? "true" : ""}});
+  for (const std::string prefix : {"network.", "http.", "transport."}) {
+    for (const char* name : {"host", "bind_host", "publish_host"})
+      plan->settings[prefix + name] = "127.0.0.1";
+  }
+  // The official entrypoint ignores an empty variable, and fails if two give one setting.
+  plan->environment.insert({{"DISABLE_SECURITY_PLUGIN", has_security ? "false" : "true"},
+                            {"DISABLE_INSTALL_DEMO_CONFIG", "true"},
+                            {"DISABLE_PERFORMANCE_ANALYZER_AGENT_CLI", "true"}});
+  plan->environment.insert(plan->settings.begin(), plan->settings.end());
+  const std::string home = HomeOrDefault(node);
+  // Wazuh's images have had it in both places.
+  plan->settings_files.push_back(home + "/config/opensearch.yml");
+  plan->settings_files.push_back(home + "/opensearch.yml");
+}
+
 StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequest& request,
                                       const ClusterSpec& spec, const SnapshotView& snapshot,
                                       const RepositoryView& repository, const World& world) {
@@ -307,13 +309,13 @@ StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const std::string& id, const Rehears
   return plan;
 }
 
-Status CheckHost(const RehearsalPlan& plan, const ProjectView& project) {
+Status CheckHost(const std::string& host, const ProjectView& project) {
   if (!project.denials.empty()) {
     std::string text;
     for (const std::string& denial : project.denials) text += (text.empty() ? "" : "; ") + denial;
-    return PermissionDenied("host " + plan.host + ": " + text);
+    return PermissionDenied("host " + host + ": " + text);
   }
-  if (!project.error.empty()) return FailedPrecondition("host " + plan.host + ": " + project.error);
+  if (!project.error.empty()) return FailedPrecondition("host " + host + ": " + project.error);
   return OkStatus();
 }
 

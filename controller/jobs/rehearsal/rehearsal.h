@@ -114,7 +114,7 @@ StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const std::string& id, const Rehears
 
 // Whether the chosen host allows it, by what its agent says of the image and the verb "Rehearse":
 // PERMISSION_DENIED with its sentences.
-Status CheckHost(const RehearsalPlan& plan, const ProjectView& project);
+Status CheckHost(const std::string& host, const ProjectView& project);
 
 // Under which name an index is restored into the node. Under its own name, a plugin would act on
 // what is in its index (send alerts, delete old indexes), or would have created it already.
@@ -122,6 +122,13 @@ std::string RehearsedName(const std::string& index);
 
 // What to do about an index that did not come up.
 std::string RehearsalRemedy(const RehearsalPlan& plan, const RehearsedIndex& index);
+
+Watermark WatermarkOf(const ClusterObservation& cluster);
+std::string HomeOrDefault(const NodeView& node);
+
+// `plan` has the settings that depend on its source of data. An image may read either variables or
+// opensearch.yml, so each setting goes into both.
+void AddCommonSettings(const std::string& id, const NodeView& node, RehearsalPlan* plan);
 
 }  // namespace drover::rollout
 

@@ -10,7 +10,40 @@ namespace {
 // Above what any answer may take.
 constexpr Millis kHostTimeout{120'000};
 
+constexpr Millis kPolicyTimeout{30'000};
+constexpr int kHttpPort = 9200;
+
 }  // namespace
+
+fleet::RehearsalOrder OrderOf(const rollout::RehearsalPlan& plan, bool full_copy) {
+  std::optional<fleet::RehearsalCopy> copy;
+  if (plan.IsOnCopy()) {
+    copy = {plan.data_paths, plan.watermark.used_percent,
+            static_cast<uint64_t>(plan.watermark.free_bytes), full_copy};
+  }
+  return {.project = plan.project,
+          .service = plan.service,
+          .image = plan.image,
+          .environment = plan.environment,
+          .inherited_environment = plan.inherited_environment,
+          .left_out_mounts = plan.left_out_mounts,
+          .memory_bytes = plan.memory_bytes,
+          .port = kHttpPort,
+          .lease = kRehearsalLease,
+          .copy = copy,
+          .settings_files = plan.settings_files,
+          .settings = plan.settings};
+}
+
+Status AskHost(fleet::Agents& agents, const std::string& host, const std::string& project,
+               const fleet::ProjectQuestion& question) {
+  DROVER_ASSIGN_OR_RETURN(
+      const rollout::ProjectView view,
+      driver::AwaitAgent<rollout::ProjectView>(2 * kPolicyTimeout, [&](auto done) {
+        agents.InspectProject(host, project, question, kPolicyTimeout, std::move(done));
+      }));
+  return rollout::CheckHost(host, view);
+}
 
 StatusOr<fleet::RehearsalView> RehearsalHost::Start(const fleet::RehearsalOrder& order) {
   ++starts_;

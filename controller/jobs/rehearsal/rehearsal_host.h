@@ -5,10 +5,22 @@
 #include <atomic>
 #include <string>
 
+#include "controller/fleet/agents.h"
 #include "controller/fleet/rehearsal_hosts.h"
+#include "controller/jobs/rehearsal/rehearsal.h"
 #include "controller/opensearch/http/transport.h"
 
 namespace drover::jobs {
+
+// Longer than the longest call of a rehearsal; what a controller leaves that died in the middle is
+// gone after it.
+inline constexpr Millis kRehearsalLease{90'000};
+
+fleet::RehearsalOrder OrderOf(const rollout::RehearsalPlan& plan, bool full_copy);
+
+// Whether the host's policy allows the images and operations of `question`.
+Status AskHost(fleet::Agents& agents, const std::string& host, const std::string& project,
+               const fleet::ProjectQuestion& question);
 
 // Thread safe. `hosts` must outlive it.
 class RehearsalHost final {

@@ -15,32 +15,8 @@ namespace {
 
 using fleet::RehearsalView;
 
-// Longer than the longest call of a rehearsal; what a controller leaves that died in the middle is
-// gone after it.
-constexpr Millis kLease{90'000};
-constexpr int kHttpPort = 9200;
 constexpr Millis kQuietPull{15'000};
 constexpr size_t kLogLines = 12;
-
-fleet::RehearsalOrder OrderOf(const rollout::RehearsalPlan& plan, bool full_copy) {
-  std::optional<fleet::RehearsalCopy> copy;
-  if (plan.IsOnCopy()) {
-    copy = {plan.data_paths, plan.watermark.used_percent,
-            static_cast<uint64_t>(plan.watermark.free_bytes), full_copy};
-  }
-  return {.project = plan.project,
-          .service = plan.service,
-          .image = plan.image,
-          .environment = plan.environment,
-          .inherited_environment = plan.inherited_environment,
-          .left_out_mounts = plan.left_out_mounts,
-          .memory_bytes = plan.memory_bytes,
-          .port = kHttpPort,
-          .lease = kLease,
-          .copy = copy,
-          .settings_files = plan.settings_files,
-          .settings = plan.settings};
-}
 
 std::string Number(size_t count) {
   return std::to_string(count) + (count == 1 ? " index" : " indexes");
@@ -389,10 +365,10 @@ Found RehearsalRun::Remove(pb::RehearseResponse* message) {
   const Status ended = host_->End(keep);
   begun_ = false;
   if (!ended.ok()) {
-    AddFinding(
-        "node", Message(ended),
-        "its host removes it automatically after it has been unused for " + FormatDuration(kLease),
-        message);
+    AddFinding("node", Message(ended),
+               "its host removes it automatically after it has been unused for " +
+                   FormatDuration(kRehearsalLease),
+               message);
   }
   if (!failure_.ok()) return Do(message);
   if (order_.wants_comparison) {

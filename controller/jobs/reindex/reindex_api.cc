@@ -334,8 +334,8 @@ class RestReindexApi final : public ReindexApi {
 
 }  // namespace
 
-StatusOr<std::shared_ptr<ReindexApi>> MakeRestReindexApi(const rollout::ClusterSpec& spec,
-                                                         fleet::Tunnels* tunnels) {
+StatusOr<std::shared_ptr<ReindexApi>> MakeRestReindexApi(fleet::Tunnels* tunnels,
+                                                         const rollout::ClusterSpec& spec) {
   // The same things are wrong with a spec for either client.
   DROVER_RETURN_IF_ERROR(MakeRestClusterApi(spec).status());
   return std::shared_ptr<ReindexApi>(std::make_shared<RestReindexApi>(spec, tunnels));

@@ -66,8 +66,8 @@ class ReindexApi {
 using ReindexApiFactory =
     std::function<StatusOr<std::shared_ptr<ReindexApi>>(const rollout::ClusterSpec&)>;
 
-StatusOr<std::shared_ptr<ReindexApi>> MakeRestReindexApi(const rollout::ClusterSpec& spec,
-                                                         fleet::Tunnels* tunnels = nullptr);
+StatusOr<std::shared_ptr<ReindexApi>> MakeRestReindexApi(fleet::Tunnels* tunnels,
+                                                         const rollout::ClusterSpec& spec);
 
 }  // namespace drover::opensearch
 

@@ -90,6 +90,11 @@ Status FailureStatus(const RestRequest& request, const RestAnswer& answer) {
   return no_manager ? Unavailable(message) : FailedPrecondition(message);
 }
 
+std::shared_ptr<RestClient> MakeRestClient(fleet::Tunnels* tunnels,
+                                           const rollout::ClusterSpec& spec) {
+  return std::make_shared<RestClient>(spec, OptionsFor(spec, tunnels));
+}
+
 RestOptions OptionsFor(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels) {
   RestOptions options{.tunnels = tunnels};
   options.identity_timeout += spec.rules.connect_timeout - options.connect_timeout;

@@ -132,6 +132,9 @@ class RestClient {
   std::optional<rollout::ClusterIdentity> identity_;  // guarded by mutex_
 };
 
+std::shared_ptr<RestClient> MakeRestClient(fleet::Tunnels* tunnels,
+                                           const rollout::ClusterSpec& spec);
+
 // The cluster's own reason in an answer that is no success: "type: reason" of its error with its
 // first and innermost causes, or the beginning of a text that is no JSON.
 std::string FailureReason(const RestAnswer& answer);

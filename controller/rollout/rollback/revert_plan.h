@@ -20,6 +20,11 @@ bool HasReplacedData(const Rollout& rollout);
 // The same, unless most cluster managers had an empty volume.
 bool IsRevertible(const Rollout& rollout);
 
+// Whether it is a rollback that loses writes, and knows where they begin.
+inline bool CanKeepWrites(const Plan& plan) {
+  return plan.undo && plan.undo->lossy && !plan.Reverts() && plan.undo->expected.marks.is_read;
+}
+
 // The rollback whose retained data is that of the upgraded cluster: `named`, or the first of
 // several attempts. `newest` are the cluster's rollouts, the newest first. FAILED_PRECONDITION says
 // why there is none.

@@ -33,3 +33,5 @@ drover_test(api_test unit
     upgrade_history_test.cc
     offers_test.cc
   DEPENDS drover_api drover_numbers drover_fleet drover_memory_store drover_web_bridge drover_world_builder)
+
+drover_test(kept_writes_test unit SOURCES kept_writes_test.cc DEPENDS drover_kept_writes)

@@ -208,7 +208,7 @@ class ReindexApiTest : public ::testing::Test {
     requests_.push_back(seen);
     return Answer(seen);
   }};
-  std::shared_ptr<ReindexApi> api_ = *MakeRestReindexApi(SpecOf({server_.url()}));
+  std::shared_ptr<ReindexApi> api_ = *MakeRestReindexApi(nullptr, SpecOf({server_.url()}));
 };
 
 TEST_F(ReindexApiTest, LooksAtBothSides) {

@@ -184,9 +184,9 @@ TEST_F(RehearsalTest, ATagThatIsNotTheVersionAsksForTheImage) {
 
 TEST_F(RehearsalTest, WhatTheHostsPolicySays) {
   ProjectView project;
-  EXPECT_TRUE(CheckHost(Good(), project).ok());
+  EXPECT_TRUE(CheckHost(Good().host, project).ok());
   project.denials = {"The host's policy does not allow Rehearse"};
-  EXPECT_EQ(CheckHost(Good(), project).code(), StatusCode::kPermissionDenied);
+  EXPECT_EQ(CheckHost(Good().host, project).code(), StatusCode::kPermissionDenied);
 }
 
 TEST_F(RehearsalTest, TheRemedyOfAnOldIndexIsAReindex) {

@@ -208,6 +208,12 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
     row("Restores",
         RestoreInWords(plan) + (view.in_fleet ? "" : "; the current data is kept aside"));
     row("Data", plan.loss(), Tone::kWarn);
+    if (plan.can_keep_writes())
+      row("Writes", view.keeps_writes
+                        ? "are not lost after all: Drover then copies them back, while search is "
+                          "up; plugins' indexes, Dashboards' objects, templates and settings stay "
+                          "as in the backup"
+                        : "can be copied back afterwards, with rollback --keep-writes");
   }
   view.in_fleet ? row("Impact", ImpactInWords(plan)) : row("Downtime", DowntimeInWords(plan));
   row("Dashboards", DashboardsInWords(plan));

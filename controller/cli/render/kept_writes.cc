@@ -1,0 +1,55 @@
+#include "controller/cli/render/kept_writes.h"
+
+#include <vector>
+
+#include "common/base/words.h"
+
+namespace drover::cli {
+
+Lines RenderKeptWrites(const control::v1::KeepWritesResponse& ending, const std::string& again,
+                       const View& view) {
+  uint64_t created = 0, updated = 0, deleted = 0, present = 0;
+  std::vector<std::string> system, gone, undeleted, superseded;
+  Lines failures, out;
+  for (const control::v1::KeptIndex& index : ending.indexes()) {
+    created += index.created();
+    updated += index.updated();
+    deleted += index.deleted();
+    present += index.present();
+    if (index.superseded() > 0)
+      superseded.push_back(std::to_string(index.superseded()) + " in " + index.name());
+    if (index.is_system() || index.was_deleted())
+      (index.is_system() ? system : gone).push_back(index.name());
+    if (index.may_undo_deletions()) undeleted.push_back(index.name());
+    if (index.reason().empty()) continue;
+    const std::string count = index.not_kept() == 0
+                                  ? "some changes"
+                                  : std::to_string(index.not_kept()) +
+                                        (index.not_kept() == 1 ? " document" : " documents");
+    AppendWrapped(failures, "not kept: " + count + " of " + index.name() + ": " + index.reason(), 2,
+                  Tone::kWarn, view);
+  }
+  AppendWrapped(out,
+                std::string(ending.is_complete() ? "Kept" : "Kept a part of") +
+                    " the writes since the backup: " + std::to_string(created) +
+                    (created == 1 ? " document" : " documents") + " created, " +
+                    std::to_string(updated) + " updated and " + std::to_string(deleted) +
+                    " deleted.",
+                0, ending.is_complete() ? Tone::kGood : Tone::kWarn, view);
+  Append(out, failures);
+  const auto note = [&](const std::string& label, const std::string& value) {
+    if (!value.empty() && value != "0")
+      AppendWrapped(out, label + ": " + value, 2, Tone::kPlain, view);
+  };
+  note("already there", std::to_string(present));
+  note("left as clients have written them since the rollback", Joined(superseded, ", "));
+  note("documents that clients have deleted since the rollback may be back in",
+       Joined(undeleted, ", "));
+  note("deleted on the newer version, but not deleted again", Joined(gone, ", "));
+  note("not copied, because they belong to their version", Joined(system, ", "));
+  if (!ending.is_complete())
+    note("The retained data still has the rest. If you can remove the cause, continue with", again);
+  return out;
+}
+
+}  // namespace drover::cli

@@ -1,0 +1,65 @@
+#include "controller/jobs/kept_writes/shard_choice.h"
+
+#include <algorithm>
+#include <optional>
+#include <tuple>
+
+namespace drover::jobs {
+namespace {
+
+// `before` is null if the backup lacks that index.
+ChangedIndex ChangesOf(const std::string& name, const rollout::IndexMarks& index,
+                       const rollout::IndexMarks* before,
+                       const std::vector<RetainedContents>& nodes) {
+  ChangedIndex changed;
+  for (size_t shard = 0; shard < index.shards.size(); ++shard) {
+    std::optional<std::tuple<uint64_t, uint64_t, size_t>> newest;  // term, operations, node
+    for (size_t node = 0; node < nodes.size(); ++node) {
+      if (!nodes[node].started.contains({name, shard})) continue;
+      const rollout::IndexMarks& own = nodes[node].marks.indexes.at(name);
+      if (own.uuid == index.uuid)
+        newest = std::max(newest, std::optional(std::tuple(own.shards[shard].term,
+                                                           own.shards[shard].operations, node)));
+    }
+    // An index that was created during the backup is in its first term.
+    const rollout::ShardMark mark =
+        before == nullptr ? rollout::ShardMark{0, 1} : before->shards.at(shard);
+    const auto [term, operations, node] = newest.value_or(std::tuple(0, 0, 0));
+    if (!newest || operations < mark.operations) {
+      changed.gap = "no node has retained a current copy of shard " + std::to_string(shard);
+    } else if (operations > mark.operations || (before == nullptr && shard == 0)) {
+      changed.shards.push_back({shard, node, mark, operations});
+    }
+  }
+  return changed;
+}
+
+}  // namespace
+
+std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& backup,
+                                                 const std::vector<RetainedContents>& nodes) {
+  std::map<std::string, const rollout::IndexMarks*> latest;
+  for (const RetainedContents& node : nodes) {
+    for (const auto& [name, index] : node.marks.indexes) {
+      const auto has_deleted_it = [&uuid = index.uuid](const RetainedContents& one) {
+        return one.deleted.contains(uuid);
+      };
+      if (std::ranges::none_of(nodes, has_deleted_it) &&
+          (!latest.contains(name) || latest[name]->created < index.created))
+        latest[name] = &index;
+    }
+  }
+  std::map<std::string, ChangedIndex> changes;
+  for (const auto& [name, index] : backup.indexes) {
+    if (!latest.contains(name)) changes[name].is_deleted = true;
+  }
+  for (const auto& [name, index] : latest) {
+    const auto before = backup.indexes.find(name);
+    const bool is_same = before != backup.indexes.end() && before->second.uuid == index->uuid;
+    ChangedIndex changed = ChangesOf(name, *index, is_same ? &before->second : nullptr, nodes);
+    if (!changed.shards.empty() || !changed.gap.empty()) changes[name] = std::move(changed);
+  }
+  return changes;
+}
+
+}  // namespace drover::jobs

@@ -1,0 +1,39 @@
+// Chooses, from what the retained nodes have, the copy of each shard to read. Pure.
+#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_SHARD_CHOICE_H_
+#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_SHARD_CHOICE_H_
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "controller/opensearch/write_marks.h"
+
+namespace drover::jobs {
+
+// What one node's retained data has. A node that stopped early has an older state.
+struct RetainedContents {
+  rollout::WriteMarks marks;
+  std::set<opensearch::ShardOfIndex> started;
+  std::set<std::string> deleted;  // the UUIDs in its index graveyard
+};
+
+struct ChangedShard {
+  size_t shard = 0, node = 0;
+  rollout::ShardMark backup;
+  uint64_t operations = 0;
+};
+
+struct ChangedIndex {
+  std::vector<ChangedShard> shards = {};
+  std::string gap = {};  // why some of its changes are unknown
+  bool is_deleted = false;
+};
+
+// By name; an index without changes is left out. Of equal copies, it takes that of the later node.
+std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& backup,
+                                                 const std::vector<RetainedContents>& nodes);
+
+}  // namespace drover::jobs
+
+#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_SHARD_CHOICE_H_

@@ -1,0 +1,32 @@
+// Repeats in the restored cluster what one retained shard has had since the backup.
+#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_SHARD_COPY_H_
+#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_SHARD_COPY_H_
+
+#include <functional>
+
+#include "controller/jobs/kept_writes/target_index.h"
+#include "drover/control/v1/index.pb.h"
+
+namespace drover::jobs {
+
+struct ShardCopyOrder {
+  IndexDefinition index;
+  TargetIndex target;
+  size_t shard = 0;
+  rollout::ShardMark backup;  // a document with a higher term was written after the rollback
+  uint64_t operations = 0;    // of the retained shard
+  // Is called before each write, also to wait for `delay`. An error ends the copy.
+  std::function<Status(Millis delay)> go_on;
+};
+
+// Adds to the counts of `result`, also if it fails. It may be repeated at any point.
+Status CopyShard(opensearch::RestClient& retained, opensearch::RestClient& live,
+                 const ShardCopyOrder& order, control::v1::KeptIndex* result);
+
+// The documents that were created or updated after the mark.
+StatusOr<uint64_t> CountChanged(opensearch::RestClient& retained, const std::string& index,
+                                size_t shard, uint64_t mark);
+
+}  // namespace drover::jobs
+
+#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_SHARD_COPY_H_

@@ -1,0 +1,206 @@
+#include "controller/jobs/kept_writes/target_index.h"
+
+#include <re2/re2.h>
+
+#include "common/base/words.h"
+#include "controller/jobs/rehearsal/generated_searches.h"
+#include "controller/jobs/reindex/reindex_fit.h"
+#include "controller/opensearch/observe.h"
+#include "controller/opensearch/parse/json_access.h"
+
+namespace drover::jobs {
+namespace {
+
+using nlohmann::json;
+using opensearch::At;
+using opensearch::Escape;
+using opensearch::RestClient;
+using opensearch::Text;
+
+constexpr Millis kDefineIndexTimeout{60'000};
+
+Status ChangeDefinition(RestClient& live, const std::string& method, const std::string& path,
+                        const json& body = {}) {
+  return AskJson(live, {.method = method,
+                        .path = path,
+                        .body = body.is_null() ? "" : opensearch::Dump(body),
+                        .timeout = kDefineIndexTimeout,
+                        .repeatable = false})
+      .status();
+}
+
+uint64_t CreationDate(const IndexDefinition& index) {
+  return opensearch::Unsigned(At(index.settings, {"index.creation_date"}));
+}
+
+// The fields of `wanted` that `present` lacks, with their parents. Null if there are none.
+json MissingFields(const json& wanted, const json& present) {
+  json missing;
+  for (const char* kind : {"properties", "fields"}) {
+    for (const auto& [name, field] : At(wanted, {kind}).items()) {
+      const json& own = At(present, {kind, name.c_str()});
+      json added = own.is_null() ? field : MissingFields(field, own);
+      if (added.is_null()) continue;
+      for (const auto& [key, value] : own.items()) {
+        if (key != "properties" && key != "fields") added[key] = value;
+      }
+      missing[kind][name] = added;
+    }
+  }
+  return missing;
+}
+
+// By index.
+StatusOr<json> HoldersOfAlias(RestClient& client, const std::string& alias) {
+  DROVER_ASSIGN_OR_RETURN(const opensearch::RestAnswer answer,
+                          client.Call({.path = "/_alias/" + Escape(alias)}));
+  return answer.status == 200 ? opensearch::ParseJson(answer.body) : json::object();
+}
+
+// An alias that was moved to `index` stays where the rollback has put it: clients have used it
+// there since, and on both indexes it would return each document twice. Returns the advice.
+StatusOr<std::string> DropMovedAliases(RestClient& live, RestClient& source,
+                                       IndexDefinition* index) {
+  json actions = json::array();
+  std::vector<std::string> moved;
+  for (const auto& [alias, options] : index->aliases.items()) {
+    DROVER_ASSIGN_OR_RETURN(const json now, HoldersOfAlias(live, alias));
+    DROVER_ASSIGN_OR_RETURN(const json then, HoldersOfAlias(source, alias));
+    bool is_shared = now.empty();
+    for (const auto& holder : now.items()) is_shared = is_shared || then.contains(holder.key());
+    if (is_shared) continue;
+    moved.push_back(alias);
+    for (const auto& holder : now.items())
+      actions.push_back({{"remove", {{"index", holder.key()}, {"alias", alias}}}});
+    json added = options;
+    added.update({{"index", index->name}, {"alias", alias}});
+    actions.push_back({{"add", added}});
+  }
+  for (const std::string& alias : moved) index->aliases.erase(alias);
+  if (moved.empty()) return "";
+  return "the alias " + ListInWords(moved) +
+         " is still where the backup had it; to move it again, send POST /_aliases " +
+         opensearch::Dump({{"actions", actions}});
+}
+
+// Gives `body` the aliases of `retained`, and leaves each with one write index. Returns the alias
+// that has rolled over to it, if any.
+StatusOr<std::string> AddAliases(RestClient& live, const IndexDefinition& retained, json* body) {
+  std::string rolled_over;
+  for (const auto& [alias, given] : retained.aliases.items()) {
+    DROVER_ASSIGN_OR_RETURN(const json holders, HoldersOfAlias(live, alias));
+    json options = given;
+    for (const auto& [index, holder] : holders.items()) {
+      json own = At(holder, {"aliases", alias.c_str()});
+      const json flag = At(own, {"is_write_index"});
+      if (flag == true && given.contains("is_write_index") && index < retained.name &&
+          rolled_over.empty())
+        rolled_over = alias;
+      if (flag == true) options["is_write_index"] = false;
+      if (!flag.is_null() || holders.size() > 1) continue;
+      // An alias of one index takes writes, and would stop that once it has two.
+      own["is_write_index"] = true;
+      options["is_write_index"] = false;
+      DROVER_RETURN_IF_ERROR(
+          ChangeDefinition(live, "PUT", "/" + Escape(index) + "/_alias/" + Escape(alias), own));
+    }
+    if (rolled_over != alias) (*body)["aliases"][alias] = options;
+  }
+  return rolled_over;
+}
+
+Status CreateIndex(RestClient& live, const IndexDefinition& retained,
+                   const rollout::Version& version) {
+  json body = {{"mappings", retained.mappings}, {"settings", json::object()}};
+  for (const auto& [name, value] : retained.settings.items()) {
+    if (!opensearch::SettingStaysBehind(name, version)) body["settings"][name] = value;
+  }
+  DROVER_ASSIGN_OR_RETURN(const std::string alias, AddAliases(live, retained, &body));
+  // A rollover also tells ISM that the previous index has had one.
+  const std::string path =
+      (alias.empty() ? "" : "/" + Escape(alias) + "/_rollover") + "/" + Escape(retained.name);
+  for (;;) {
+    Status created = ChangeDefinition(live, alias.empty() ? "PUT" : "POST", path, body);
+    // The newer version gives each index settings that the older one lacks.
+    std::string unknown;
+    if (!RE2::PartialMatch(Message(created), R"(unknown setting \[([^\]]+)\])", &unknown) ||
+        body["settings"].erase(unknown) == 0)
+      return created;
+  }
+}
+
+// Its write index, after creating the stream if it is missing.
+StatusOr<IndexDefinition> OpenStream(RestClient& live, const std::string& stream) {
+  const std::string path = "/_data_stream/" + Escape(stream);
+  DROVER_ASSIGN_OR_RETURN(const opensearch::RestAnswer there, live.Call({.path = path}));
+  if (there.status == 404) DROVER_RETURN_IF_ERROR(ChangeDefinition(live, "PUT", path));
+  DROVER_ASSIGN_OR_RETURN(const json found, AskJson(live, {.path = path}));
+  std::string index;
+  for (const json& one : At(found, {"data_streams"})) {
+    for (const json& backing : At(one, {"indices"})) index = Text(At(backing, {"index_name"}));
+  }
+  // Only a search finds a document in any of its indexes.
+  DROVER_RETURN_IF_ERROR(ChangeDefinition(live, "POST", "/" + Escape(stream) + "/_refresh"));
+  return ReadDefinition(live, index);
+}
+
+}  // namespace
+
+StatusOr<IndexDefinition> ReadDefinition(RestClient& client, const std::string& index) {
+  DROVER_ASSIGN_OR_RETURN(
+      const json found,
+      AskJson(client,
+              {.path = "/" + Escape(index) +
+                       "?flat_settings=true&ignore_unavailable=true&expand_wildcards=all"}));
+  if (!found.contains(index)) return NotFound("there is no index " + index);
+  const json& one = found[index];
+  return IndexDefinition{index, Text(At(one, {"data_stream"})), At(one, {"settings"}),
+                         At(one, {"mappings"}), At(one, {"aliases"})};
+}
+
+std::string WhyNotExact(const IndexDefinition& index) {
+  if (const std::string last = Text(At(index.settings, {"index.final_pipeline"}));
+      !last.empty() && last != "_none")
+    return "its final pipeline would run twice";
+  json settings = index.settings;
+  // A reindex replaces the index, and this copy only reads it.
+  for (const char* name : {"index.blocks.read_only", "index.blocks.read_only_allow_delete"})
+    settings.erase(name);
+  const std::vector<std::string> reasons = opensearch::WhyNotCopied(
+      index.name, {{"settings", settings}, {"mappings", {{"_doc", index.mappings}}}}, {});
+  // The advice that follows is for a reindex.
+  const std::string first = reasons.empty() ? "" : reasons.front();
+  return first.substr(0, std::min(first.find(". "), first.find(", which reindexing")));
+}
+
+StatusOr<TargetIndex> PrepareTarget(RestClient& live, RestClient& source,
+                                    const IndexDefinition& retained,
+                                    const rollout::IndexMarks* backup,
+                                    const rollout::Version& version) {
+  if (const std::string why = WhyNotExact(retained); !why.empty()) return FailedPrecondition(why);
+  StatusOr<IndexDefinition> target = ReadDefinition(live, retained.name);
+  if (!target.ok() && target.status().code() != StatusCode::kNotFound) return target.status();
+  // A restore from the snapshot changes the UUID, but not this date.
+  const bool is_restored = target.ok() && CreationDate(*target) == CreationDate(retained);
+  if (backup != nullptr && backup->uuid != Text(At(retained.settings, {"index.uuid"})))
+    return FailedPrecondition("it was built again under the same name, or restored");
+  if (backup != nullptr && !is_restored)
+    return FailedPrecondition("it was deleted after the rollback, or is missing from the backup");
+  std::string missing_alias;
+  if (!retained.stream.empty()) {
+    target = OpenStream(live, retained.stream);
+  } else if (!target.ok()) {
+    IndexDefinition wanted = retained;
+    DROVER_ASSIGN_OR_RETURN(missing_alias, DropMovedAliases(live, source, &wanted));
+    DROVER_RETURN_IF_ERROR(CreateIndex(live, wanted, version));
+    target = ReadDefinition(live, retained.name);
+  }
+  DROVER_RETURN_IF_ERROR(target.status());
+  if (const std::string why = WhyNotExact(*target); !why.empty()) return FailedPrecondition(why);
+  if (const json fields = MissingFields(retained.mappings, target->mappings); !fields.is_null())
+    DROVER_RETURN_IF_ERROR(
+        ChangeDefinition(live, "PUT", "/" + Escape(target->name) + "/_mapping", fields));
+  return TargetIndex{is_restored, WithoutPipeline(target->settings), missing_alias};
+}
+
+}  // namespace drover::jobs

@@ -1,0 +1,121 @@
+#!/usr/bin/python3
+"""`rollback --keep-writes` brings back what a recording client has written. Usage: keep_writes_test.py BIN [TEST...]"""
+
+import json
+import sys
+import unittest
+
+from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
+from drover_lab import check, drover, faults, hosts, images, secured
+from drover_lab.recording_client import PIPELINE, RecordingClient
+from drover_lab.shell import exclusive, wait_until
+from drover_lab.three_nodes import NAME, place
+from health_test import HealthCase
+from rehearsal_test import THREE, RehearsalCase
+from single_host_test import NEW, OLD
+
+PROBLEMS = 10
+SECURED_THREE = "3.4.0"
+KEEP = ("--keep-writes", "--yes")
+EXACT = b'{"z":1.10,"a":"\\u00e9","big":12345678901234567890123}'
+
+
+class OneNodeTest(RehearsalCase):
+    def test_with_the_rollback(self):
+        self.start_one(NEW)
+        client = RecordingClient(self.client)
+        client.write(2000)
+        for name in ("rebuilt", "dropped"):
+            self.call("PUT", f"/{name}/_doc/old", {})
+        self.call("PUT", "/dropped/_alias/moved")
+        self.says(("upgrade", ".", "--to", THREE, "--yes", "--accept-downtime", "--accept-no-return", *NO_TRIAL), 0)
+        client.write(1500)
+        client.begin_new_indexes()
+        client.write(1500)
+        self.call("DELETE", "/rebuilt,dropped")
+        self.call("PUT", "/rebuilt/_doc/new", {})
+        self.call("PUT", "/rebuilt-2", {"aliases": {"moved": {}}})
+        self.call("PUT", "/rebuilt-2/_doc/new", {})
+        self.call("PUT", "/sourceless", {"mappings": {"_source": {"enabled": False}}})
+        self.call("PUT", "/sourceless/_doc/1", {"a": 1})
+        # The restored cluster lacks this pipeline, so it would reject a write that had to pass it again.
+        self.call("PUT", "/_ingest/pipeline/newer", PIPELINE)
+        self.call("PUT", "/exact", {"settings": {"default_pipeline": "newer"}, "mappings": {"enabled": False}})
+        self.call("POST", "/exact/_bulk", b'{"index":{"_id":"1"}}\n' + EXACT + b"\n")
+        self.says(("rollback", ".", "--dry-run"), 0, "with rollback --keep-writes")
+        self.says(("rollback", ".", *KEEP, *NO_TRIAL), PROBLEMS, "sourceless cannot be kept", "not kept: 1 document of sourceless",
+                  "not kept: 1 document of rebuilt: it was built again", "but not deleted again: dropped", "the alias moved is still where")
+        self.assertEqual(list(self.call("GET", "/_alias/moved")), ["dropped"])
+        self.assertEqual(self.call("GET", "/")["version"]["number"], NEW)
+        self.assertEqual(client.differences(), set())
+        self.assertEqual([self.call("GET", f"/{name}/_doc/old")["found"] for name in ("rebuilt", "dropped")], [True, True])
+        self.assertEqual(list(self.call("GET", "/exact/_source/1").items())[2], ("big", 12345678901234567890123))
+        self.assert_nothing_is_left()
+        # The aliases take writes, and a repetition brings nothing back that is deleted now.
+        client.begin_new_indexes()
+        client.write(500)
+        self.says(("rollback", ".", *KEEP), PROBLEMS, "0 documents created, 0 updated and 0 deleted")
+        self.assertEqual(client.differences(), set())
+
+
+class EarlierUpgradeTest(RehearsalCase):
+    def test_after_two_rollbacks(self):
+        self.start_one(OLD)
+        upgrade = ("upgrade", ".", "--yes", "--accept-downtime", "--accept-no-return", *NO_TRIAL, "--to")
+        first = json.loads(self.drover(*upgrade, NEW, "-o", "json").stdout)["id"]
+        self.call("PUT", "/first/_doc/1", {})
+        self.says((*upgrade, THREE), 0)
+        self.call("PUT", "/second/_doc/1", {})
+        self.says(("rollback", ".", "--yes", *NO_TRIAL), 0)
+        self.says(("rollout", "rollback", first, "--local", "--yes", *NO_TRIAL), 0)
+        self.says(("rollback", ".", *KEEP), 0, "1 document created", "does not cover the writes that the earlier rollback")
+        self.assertTrue(self.call("GET", "/first/_doc/1")["found"])
+
+
+class LongTest(HealthCase):
+    def test_later_on_three_secured_hosts(self):
+        with exclusive():
+            secured.ensure([NEW, SECURED_THREE])
+        self.start(repository=secured.REPOSITORY, version=NEW, rules=QUICK)
+        add_admin_certificate(self)
+        client = RecordingClient(self.spec.client)
+        client.write(3000)
+        self.drover("upgrade", NAME, "--to", SECURED_THREE, "--yes", "--accept-no-return", *NO_TRIAL)
+        client.write(2000)
+        # Its copies are outdated from here on.
+        early = self.spec.members[-1]
+        hosts.docker(early.host, "stop", faults.inspect(*place(early))["Id"])
+        wait_until("two nodes", lambda: self.spec.client.call("GET", "/_cluster/health")["number_of_nodes"] == 2, 60)
+        client.begin_new_indexes()
+        client.write(3000)
+        self.assertIn("To keep the lost writes", self.drover("rollback", NAME, "--tier", "3", "--yes", *NO_TRIAL))
+        client.write(600)
+        self.assertTrue(client.differences())
+
+        drover.end_agent(early.host, 10)
+        self.assertIn(f"the agent of {early.host} is not connected", self.drover("rollback", NAME, *KEEP, status=2))
+        drover.start_agent(early.host)
+        drover.await_connected([early.host])
+
+        interrupted = self.begin("rollback", NAME, *KEEP)
+        wait_until("the copy", lambda: "Copying the writes" in interrupted.text(), 400, every=0.05)
+        drover.end_controller(0)
+        self.finish(interrupted, PROBLEMS)
+        drover.start_controller()
+        drover.await_connected([member.host for member in self.spec.members])
+        ending = self.drover("rollback", NAME, *KEEP)
+        self.assertIn("deleted since the rollback may be back in: shop", ending)
+        differences = client.differences()
+        print(f"{len(differences)} of {len(client.documents)} documents differ", file=sys.stderr)
+        self.assertLessEqual(differences, client.deleted - client.documents.keys())
+        self.assertIn("no further writes to keep", self.drover("rollback", NAME, *KEEP))
+
+
+if __name__ == "__main__":
+    if reason := check.why_not():
+        print(f"no Docker Engine can run here: {reason}")
+        sys.exit(77)
+    with exclusive():
+        hosts.bring_up(3, "h2")
+        images.ensure([NEW, THREE])
+    unittest.main()
