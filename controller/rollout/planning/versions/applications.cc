@@ -24,8 +24,8 @@ struct ProductLimit {
 constexpr std::string_view kGraylogMatrix = "Graylog2/graylog2-server#22662";
 constexpr std::string_view kGraylog4 = "Graylog2/graylog2-server#12612";
 constexpr auto kProductLimits = std::to_array<ProductLimit>({
-    {"Graylog", "graylog", std::nullopt, {3, 0, 0}, kGraylogMatrix},
-    {"Graylog", "graylog-enterprise", std::nullopt, {3, 0, 0}, kGraylogMatrix},
+    {"Graylog", "graylog", Version{7, 2, 0}, {3, 0, 0}, kGraylogMatrix},
+    {"Graylog", "graylog-enterprise", Version{7, 2, 0}, {3, 0, 0}, kGraylogMatrix},
     {"Graylog", "graylog", Version{5, 0, 0}, {2, 0, 0}, kGraylog4},
     {"Graylog", "graylog-enterprise", Version{5, 0, 0}, {2, 0, 0}, kGraylog4},
     {"Graylog", "graylog", Version{6, 1, 0}, {2, 16, 0}, "Graylog2/graylog2-server#20119"},
