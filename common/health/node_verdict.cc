@@ -8,6 +8,18 @@
 namespace drover::health {
 namespace {
 
+// An older version says that in several ways, one of them with a list of all its codecs.
+std::string PlainCause(const std::string& logged) {
+  for (const char* words :
+       {"cannot downgrade a node", "Could not load codec", "IndexFormatTooNewException"}) {
+    const size_t at = logged.find(words);
+    if (at == std::string::npos) continue;
+    const size_t end = std::min(logged.find(". ", at), logged.find(" | ", at));
+    return "its data seems newer than its image: " + logged.substr(at, end - at);
+  }
+  return logged;
+}
+
 constexpr int kInterrupted = 130, kKilled = 137, kTerminated = 143;
 constexpr Millis kLongestBoot = std::chrono::minutes(2);
 
@@ -49,7 +61,7 @@ bool NeverStartedIn(const ContainerFacts& container) {
 
 // A lack of memory or disk space says more than the way in which the process has ended.
 NodeHealth WithRootCause(NodeHealth health, const ContainerFacts& container) {
-  health.root_cause = container.run.root_cause;
+  health.root_cause = PlainCause(container.run.root_cause);
   if (WasKilledForMemory(container) && health.cause != Cause::kHangs) {
     health.cause = Cause::kOutOfMemory;
     health.root_cause = "it was killed for lack of memory";

@@ -119,6 +119,15 @@ MemberFailure FailureOf(const Harness& h, const std::string& node) {
 
 class WayToFailTest : public ::testing::TestWithParam<WayToFail> {};
 
+TEST(RootCauseTest, NewerDataIsNamedInPlaceOfTheException) {
+  const health::ContainerFacts container{
+      .state = "exited",
+      .exit_code = 1,
+      .run = {.root_cause = "IllegalStateException: cannot downgrade a node from [3] to [2]"}};
+  EXPECT_EQ(health::JudgeNode({.container = container}).root_cause,
+            "its data seems newer than its image: cannot downgrade a node from [3] to [2]");
+}
+
 TEST(RedClusterTest, TheVerdictNamesTheIndex) {
   World world = ListeningWorld();
   world.cluster.health.status = "red";
