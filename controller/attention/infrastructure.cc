@@ -70,7 +70,8 @@ void AddHost(const State& state, const Host& host, bool in_maintenance,
   const bool is_expected = (host.cordoned && node_down.empty()) || in_maintenance;
   if (is_expected || (host.connected && host.engine_error.empty())) return;
   ItemText text{"host " + host.name, "the Docker Engine of " + host.name + " is unreachable",
-                host.engine_error, "drover host show " + host.name};
+                host.engine_error + "\nIf it is stopped, run there: sudo systemctl start docker",
+                "drover host show " + host.name};
   if (host.connected) {
     AddItem(pb::ATTENTION_KIND_HOST_ENGINE_DOWN, pb::SEVERITY_WARNING, text, Time(), result)
         .set_host(host.name);

@@ -165,7 +165,8 @@ class Finder {
         mentioned_.insert(place + "/" + service_name);
         LeaveOut(place + "/" + service_name + " runs OpenSearch: " +
                  (service == nullptr || service->error.empty()
-                      ? "its project's files have no such service any more"
+                      ? "its project's files have no such service any more; put it back, or remove "
+                        "its container"
                       : service->error));
         continue;
       }

@@ -59,6 +59,11 @@ Finding RunP4(const CheckInput& in) {
           Join(problems) + "; " + stopped.what,
           "if you have removed the node, correct members in the cluster file; " + stopped.remedy);
     }
+    for (const Match& match : in.matches) {
+      if (match.host != nullptr && match.host->connected && !match.host->engine_error.empty())
+        return Block(Join(problems),
+                     "start Docker on " + match.host->name + ": sudo systemctl start docker");
+    }
     const std::string revoked = RetiredHost(in);
     return Block(
         Join(problems),

@@ -8,6 +8,7 @@
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
+#include "controller/model/local_host.h"
 #include "controller/model/node_files.h"
 #include "controller/model/restart_command.h"
 #include "controller/rollout/checks/calls.h"
@@ -197,7 +198,10 @@ void AddMembershipChanges(Engine& e, const World& world) {
   const bool is_listed = CurrentFile(e.plan(), world).members.size() >= world.cluster.nodes.size();
   e.r().outcome.push_back(
       "joined the cluster after the plan was made: " + Join(changes.added_nodes) +
-      (is_listed ? "" : "; list every node under members, and apply the cluster file"));
+      (is_listed ? ""
+       : IsOnLocalHost(e.plan().spec)
+           ? "; list every node under members, and apply the cluster file"
+           : "; to add it: drover host add USER@HOST"));
 }
 
 void AddRedIndexes(Engine& e, const ClusterObservation& cluster) {

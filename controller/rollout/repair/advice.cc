@@ -216,7 +216,7 @@ std::vector<Advice> AdviceAfterRepair(const std::vector<DiagnosedNode>& nodes, c
     if (stopped.empty() || node.facts().compose.empty()) continue;
     std::string command = ShellCommand(node.facts().compose) + " up -d --no-deps";
     for (const std::string& name : stopped) command += " " + ShellWord(name);
-    advice.push_back({"A repair starts only the nodes. To start " + Join(stopped) + ":", command});
+    advice.push_back({"Drover starts only the nodes. To start " + Join(stopped) + ":", command});
   }
   return advice;
 }

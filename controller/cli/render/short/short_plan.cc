@@ -134,9 +134,8 @@ std::string BackupInWords(const v1::Plan& plan) {
   if (!plan.own_backup().empty()) parts.push_back(plan.own_backup() + ", which you restore");
   if (!plan.snapshot().empty()) parts.push_back("a snapshot in repository " + plan.repository());
   if (plan.strategy() == v1::STRATEGY_FULL) {
-    parts.emplace_back(parts.empty()
-                           ? "the data volume, on this host; does not survive a disk failure"
-                           : "the data volume, on this host");
+    parts.push_back(std::string(plan.members_size() > 1 ? "the data volumes" : "the data volume") +
+                    ", on this host" + (parts.empty() ? "; does not survive a disk failure" : ""));
   }
   return parts.empty() ? "none; the data does not change" : Joined(parts, ", and ");
 }
