@@ -12,7 +12,8 @@ foreach(suite ClusterTest HostsTest)
                        SKIP_RETURN_CODE 77 TIMEOUT 1800 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lab)
 endforeach()
 add_test(NAME lab_first_months COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/first_months_test.py ${PROJECT_BINARY_DIR} LongTest)
-set_tests_properties(lab_first_months PROPERTIES LABELS lab-all RUN_SERIAL TRUE FIXTURES_REQUIRED "lab;packages"
+add_test(NAME lab_lost_access COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/first_months_test.py ${PROJECT_BINARY_DIR} AccessTest)
+set_tests_properties(lab_first_months lab_lost_access PROPERTIES LABELS lab-all RUN_SERIAL TRUE FIXTURES_REQUIRED "lab;packages"
                      SKIP_RETURN_CODE 77 TIMEOUT 3600 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lab)
 add_test(NAME lab_host_add COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/host_add_test.py ${PROJECT_BINARY_DIR}
                                    HostsTest.test_a_remote_admin_needs_no_sudo)

@@ -5,10 +5,12 @@ import sys
 import unittest
 from datetime import UTC, datetime, timedelta
 
-from drover_lab import check, clusters, registry, secured
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from drover_lab import check, clusters, registry, secured, settings, specs
 from drover_lab.machines import ssh_hosts
 from drover_lab.machines.owner import Terminal
-from drover_lab.machines.ssh_hosts import CLUSTER, CONTROL, NEW, OLD, documented, machine
+from drover_lab.machines.ssh_hosts import CLUSTER, CONTROL, HOST, NEW, OLD, documented, machine
 from drover_lab.shell import wait_until
 from host_add_test import ADD, COPY_CERTIFICATE, PACKAGES, HostAddCase
 
@@ -21,7 +23,17 @@ SHORTER_WATCH = f"""mkdir -p /run/systemd/system/{UNIT}.d
 mv /run/watch.conf /run/systemd/system/{UNIT}.d; systemctl daemon-reload"""
 
 
-class LongTest(HostAddCase):
+def renew_admin_certificate(seconds):
+    """The new one expires after that time."""
+    target, now = secured.folder(CLUSTER), datetime.now(UTC)
+    ca, old = (x509.load_pem_x509_certificate((target / f"{one}.pem").read_bytes()) for one in ("ca", "admin"))
+    builder = x509.CertificateBuilder(ca.subject, old.subject, old.public_key(), x509.random_serial_number(),
+                                      now - timedelta(minutes=1), now + timedelta(seconds=seconds))
+    key = serialization.load_pem_private_key((target / "ca-key.pem").read_bytes(), None)
+    (target / "admin.pem").write_bytes(builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM))
+
+
+class StoryCase(HostAddCase):
     def shown(self, text):
         print(text, file=sys.stderr)
         return text
@@ -41,9 +53,9 @@ class LongTest(HostAddCase):
     def set_password(self, password):
         self.client.call("PUT", "/_plugins/_security/api/internalusers/owner", {"password": password, "backend_roles": ["admin"]})
 
-    def test_first_months(self):
+    def set_up(self, count):
         self.addCleanup(ssh_hosts.down)
-        ssh_hosts.up(4, PACKAGES)
+        ssh_hosts.up(count, PACKAGES)
         self.client = ssh_hosts.start_cluster(version=FIRST).client
         for number in range(20):
             self.client.call("PUT", f"/books/_doc/{number}?refresh", {})
@@ -52,6 +64,86 @@ class LongTest(HostAddCase):
         self.ended(Terminal(install).answer("[Y/n]", "y\n"))
         self.shown(self.ended(Terminal(add).answer("[y/N]", "y\n").answer("[admin]:", "owner\n")
                               .answer("Password of", f"{PASSWORDS[0]}\n").answer("[none]:", "\n")))
+
+
+class AccessTest(StoryCase):
+    """Whatever cuts Drover off, the printed command cures it at the first attempt."""
+
+    def test_lost_access(self):
+        self.set_up(3)
+        self.store_admin_certificate(Terminal(f"{ADD} --cluster search"))
+        self.lose_a_host_with_an_outdated_password()
+        self.let_the_admin_certificate_expire()
+        self.change_the_ca()
+        self.assertEqual(self.client.call("GET", "/books/_count")["count"], 20)
+
+    def store_admin_certificate(self, terminal):
+        for name in ("admin.pem", "admin-key.pem"):
+            CONTROL.copy(secured.folder(CLUSTER) / name, "/home/owner")
+        CONTROL.sh("chown owner /home/owner/admin*.pem")
+        self.shown(self.ended(terminal.answer("[none]:", "admin.pem\n").answer("[the same]:", "admin-key.pem\n")))
+
+    def lose_a_host_with_an_outdated_password(self):
+        self.set_password(PASSWORDS[1])
+        self.printed(self.status_with("refuses the stored password"), r"host add \S+ \S+")
+        self.script(f"sudo drover upgrade search --to {NEW} --yes --min-healthy-time 0s --waive T1 --reason test --detach")
+        upgraded = []
+
+        def find_upgraded():
+            upgraded[:] = [name for name in "abc" if NEW in machine(name).sh("docker ps --format '{{.Image}}'")]
+            return upgraded
+
+        wait_until("the first node", find_upgraded, 300, every=1)
+        machine(upgraded[0]).remove()
+        self.hosts = [name for name in "abc" if name != upgraded[0]]
+        revoke = self.printed(self.status_with("gone for good"), r"host revoke \w+")
+        command = self.printed(self.script(f"{revoke} --yes"), r"host add \S+ \w+")
+        self.status_with("is paused")
+        self.assertIn("with 2 nodes", self.shown(self.ended(
+            Terminal(command).answer("[owner]:", "\n").answer("Password of", f"{PASSWORDS[1]}\n").answer("[y/N]", "y\n"))))
+        upgrade = self.printed(self.status_with("is paused"), r"upgrade search --to \S+( --waive \S+ --reason \S+)?")
+        self.shown(self.script(f"{upgrade} --continue --yes --min-healthy-time 0s"))
+        self.assertEqual(self.versions(), [NEW] * 2)
+
+    def let_the_admin_certificate_expire(self):
+        renew_admin_certificate(30)
+        self.script("rm admin*.pem")
+        for name in ("admin.pem", "admin-key.pem"):
+            CONTROL.copy(secured.folder(CLUSTER) / name, "/home/owner")
+        self.script(f"{ADD} --cluster search --admin-certificate admin.pem --admin-key admin-key.pem --yes")
+        self.printed(self.status_with("the admin of search expires on"), r"host add \S+ \S+")
+        self.status_with("the admin of search expired on")
+        # An open connection outlives its certificate.
+        CONTROL.sh("systemctl restart drover-controller")
+        command = self.printed(self.status_with("refuses Drover's certificate"), r"host add \S+ \w+")
+        wait_until("the agents", lambda: len(self.connected()) == 2, 120)
+        for other in ("repair search --yes", "restart search --yes", "rollback search --yes"):
+            self.assertEqual(self.printed(self.script(f"sudo drover {other}", 2), r"host add \S+ \w+"), command)
+        renew_admin_certificate(300 * 86400)
+        self.store_admin_certificate(Terminal(command))
+        self.status_with("nothing needs attention")
+
+    def change_the_ca(self):
+        secured.make_certificates(CLUSTER, [settings.host_address(HOST)])
+        for name in self.hosts:
+            for file in ("ca.pem", "node.pem", "node-key.pem"):
+                machine(name).copy(secured.folder(CLUSTER) / file, "/srv/search/certs")
+            machine(name).sh("chown -R 1000 /srv/search/certs")
+        refusal = " ".join(self.script("sudo drover restart search --yes", 2).split())
+        self.assertIn("do not trust the CA", refusal)
+        for name, stop in re.findall(r"on (\w): (docker compose -p \S+ stop \w+)", refusal):
+            machine(name).sh(stop)
+        repair = Terminal(self.printed(refusal, r"repair \w+")).answer("[y/N]", "y\n")
+        command = self.printed(self.status_with("refuses Drover's certificate"), r"host add \S+ \w+")
+        self.store_admin_certificate(Terminal(command))
+        self.shown(self.ended(repair))
+        self.status_with("nothing needs attention")
+        self.client = specs.load(CLUSTER).client
+
+
+class LongTest(StoryCase):
+    def test_first_months(self):
+        self.set_up(4)
         self.change_password()
         self.upgrade_and_roll_back()
         self.add_and_retire_a_node()
