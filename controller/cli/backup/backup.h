@@ -2,7 +2,7 @@
 #ifndef DROVER_CONTROLLER_CLI_BACKUP_BACKUP_H_
 #define DROVER_CONTROLLER_CLI_BACKUP_BACKUP_H_
 
-#include "controller/cli/commands/plan_args.h"
+#include "controller/cli/commands/rollouts/plan_args.h"
 
 namespace drover::cli {
 

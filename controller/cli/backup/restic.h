@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/base/local_state.h"
-#include "controller/cli/commands/plan_args.h"
+#include "controller/cli/commands/rollouts/plan_args.h"
 
 namespace drover::cli {
 

@@ -10,7 +10,7 @@
 #include "common/crypto/crypto.h"
 #include "controller/cli/backup/backup.h"
 #include "controller/cli/backup/restic.h"
-#include "controller/cli/commands/repair.h"
+#include "controller/cli/commands/rollouts/repair.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/policy.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/args/arg_parser.h"
-#include "controller/cli/commands/cluster_access.h"
+#include "controller/cli/commands/clusters/cluster_access.h"
 #include "controller/cli/local/needs.h"
 #include "controller/cli/session.h"
 

@@ -10,7 +10,7 @@
 #include "common/base/files.h"
 #include "common/base/words.h"
 #include "controller/cli/answers.h"
-#include "controller/cli/commands/cluster_now.h"
+#include "controller/cli/commands/clusters/cluster_now.h"
 #include "controller/cli/host_add/retired_nodes.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/hints.h"

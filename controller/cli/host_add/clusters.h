@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "controller/cli/commands/cluster_access.h"
+#include "controller/cli/commands/clusters/cluster_access.h"
 #include "controller/cli/host_add/cluster_plan.h"
 #include "controller/cli/session.h"
 

@@ -6,7 +6,7 @@
 #include "common/base/words.h"
 #include "common/rpc/channel.h"
 #include "controller/cli/answers.h"
-#include "controller/cli/commands/cluster_now.h"
+#include "controller/cli/commands/clusters/cluster_now.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/host_add/cluster_plan.h"
 

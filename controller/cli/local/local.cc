@@ -14,7 +14,7 @@
 #include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/cli/backup/restic.h"
-#include "controller/cli/commands/plan_args.h"
+#include "controller/cli/commands/rollouts/plan_args.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/default_mode.h"
 #include "controller/cli/local/login.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/base/words.h"
-#include "controller/cli/commands/campaign.h"
+#include "controller/cli/commands/campaigns/campaign.h"
 #include "controller/cli/facts.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"

@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "controller/cli/commands/plan_args.h"
+#include "controller/cli/commands/rollouts/plan_args.h"
 #include "controller/cli/session.h"
 
 namespace drover::cli::local {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "controller/cli/commands/cluster_now.h"
-#include "controller/cli/commands/plan.h"
+#include "controller/cli/commands/clusters/cluster_now.h"
+#include "controller/cli/commands/rollouts/plan.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/render/verdict.h"

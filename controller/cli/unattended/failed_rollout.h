@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "controller/cli/commands/plan_args.h"
+#include "controller/cli/commands/rollouts/plan_args.h"
 #include "controller/cli/session.h"
 #include "controller/cli/unattended/failure.h"
 

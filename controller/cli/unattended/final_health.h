@@ -2,7 +2,7 @@
 #ifndef DROVER_CONTROLLER_CLI_UNATTENDED_FINAL_HEALTH_H_
 #define DROVER_CONTROLLER_CLI_UNATTENDED_FINAL_HEALTH_H_
 
-#include "controller/cli/commands/plan_args.h"
+#include "controller/cli/commands/rollouts/plan_args.h"
 #include "controller/cli/session.h"
 #include "controller/cli/unattended/failure.h"
 

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "controller/cli/backup/backup.h"
-#include "controller/cli/commands/keep_backups.h"
-#include "controller/cli/commands/plan.h"
+#include "controller/cli/commands/rollouts/keep_backups.h"
+#include "controller/cli/commands/rollouts/plan.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/planning.h"
 #include "controller/cli/render/campaign.h"

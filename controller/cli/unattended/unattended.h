@@ -2,7 +2,7 @@
 #ifndef DROVER_CONTROLLER_CLI_UNATTENDED_UNATTENDED_H_
 #define DROVER_CONTROLLER_CLI_UNATTENDED_UNATTENDED_H_
 
-#include "controller/cli/commands/campaign.h"
+#include "controller/cli/commands/campaigns/campaign.h"
 #include "controller/cli/unattended/failure.h"
 
 namespace drover::cli {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "controller/cli/commands/cluster_now.h"
+#include "controller/cli/commands/clusters/cluster_now.h"
 #include "controller/cli/local/access_change.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "controller/cli/commands/waves.h"
+#include "controller/cli/commands/campaigns/waves.h"
 #include "controller/cli/render/status.h"
 #include "tests/unit/cli/fake_control.h"
 

@@ -9,7 +9,7 @@
 
 #include "agent/policy/policy.h"
 #include "common/base/files.h"
-#include "controller/cli/commands/waves.h"
+#include "controller/cli/commands/campaigns/waves.h"
 #include "controller/cli/context.h"
 #include "controller/clusterfile/cluster_file.h"
 #include "controller/config/config.h"

@@ -1,0 +1,98 @@
+#include "controller/cli/commands/rollouts/keep_writes.h"
+
+#include "common/base/printed_commands.h"
+#include "controller/cli/render/kept_writes.h"
+#include "controller/cli/render/text.h"
+
+namespace drover::cli {
+namespace {
+
+// `last` gets the message that is no progress.
+grpc::Status CallKeepWrites(Session& session, const std::string& cluster, bool dry_run,
+                            v1::KeepWritesResponse& last) {
+  v1::KeepWritesRequest request;
+  request.set_cluster(cluster);
+  request.set_dry_run(dry_run);
+  grpc::ClientContext context;
+  session.SetDeadline(context);
+  const Interrupts::Scope scope(*session.env().interrupts, [&context] { context.TryCancel(); });
+  const auto reader = session.connection().indexes().KeepWrites(&context, request);
+  while (reader->Read(&last)) {
+    if (!last.text().empty()) session.Say("  " + Sanitize(last.text()), Tone::kDim);
+  }
+  grpc::Status status = reader->Finish();
+  if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return status;
+  return {status.error_code(), "this controller cannot keep writes: upgrade drover-controller"};
+}
+
+void SayNotes(Session& session, const v1::KeepWritesResponse& plan) {
+  for (const std::string& note : plan.notes())
+    session.Say("Warning: " + Sanitize(note) + ".", Tone::kWarn);
+}
+
+Exit CopyWrites(Session& session, const std::string& cluster) {
+  v1::KeepWritesResponse ending;
+  const grpc::Status status = CallKeepWrites(session, cluster, /*dry_run=*/false, ending);
+  const std::string again = printed::KeepWrites(cluster);
+  if (!status.ok()) {
+    const bool is_interrupted = status.error_code() == grpc::StatusCode::CANCELLED;
+    if (!is_interrupted) session.Fail(status);
+    session.Say("Not all writes are kept. The retained data still has them. To continue: " + again,
+                Tone::kWarn);
+    return is_interrupted ? Exit::kAborted : Exit::kProblems;
+  }
+  const Exit shown = session.Show(ending, RenderKeptWrites(ending, again, session.OutView()));
+  return shown == Exit::kOk && !ending.is_complete() ? Exit::kProblems : shown;
+}
+
+}  // namespace
+
+Exit RollBackAndKeepWrites(Session& session, const std::string& cluster, const RollBackArgs& args,
+                           const std::function<Exit()>& roll_back) {
+  v1::KeepWritesResponse plan;
+  if (const grpc::Status status = CallKeepWrites(session, cluster, /*dry_run=*/true, plan);
+      !status.ok()) {
+    session.Fail("no write can be kept now: " + status.error_message());
+    // Only an unreachable host or cluster is likely to pass.
+    session.Say(status.error_code() == grpc::StatusCode::UNAVAILABLE
+                    ? "Nothing was changed. Every rollback retains the newer data, so "
+                      "--keep-writes also works later."
+                    : "Nothing was changed.");
+    return Exit::kRefused;
+  }
+  SayNotes(session, plan);
+  if (plan.is_complete()) {
+    session.Say(cluster + " is rolled back, and there are no further writes to keep.");
+    return session.Show(plan, {});
+  }
+  if (plan.rollback().empty()) {
+    session.keeps_writes() = true;
+    const Exit exit = roll_back();
+    if (exit == Exit::kWatchEnded || exit == Exit::kPaused)
+      session.Say("No writes were copied. After the rollback: " + printed::KeepWrites(cluster),
+                  Tone::kWarn);
+    if (args.plan_only || (exit != Exit::kOk && exit != Exit::kProblems)) return exit;
+    // A rollback that only ends the upgrade, or rebuilds nodes from replicas, has lost nothing.
+    if (CallKeepWrites(session, cluster, /*dry_run=*/true, plan).ok() &&
+        (plan.rollback().empty() || plan.is_complete()))
+      return exit;
+    session.Explain({Line(), Line("Keep the writes since the backup", Tone::kBold)});
+    const Exit copied = CopyWrites(session, cluster);
+    return copied == Exit::kOk ? exit : copied;
+  }
+  session.Say(cluster +
+              " is rolled back. Drover copies the writes since the backup from the retained data " +
+              Sanitize(plan.retained()) + ", while search stays up.");
+  if (args.plan_only) return session.Show(plan, {});
+  return session.Confirm("\nCopy them now?", args.yes) ? CopyWrites(session, cluster)
+                                                       : Exit::kError;
+}
+
+std::string RetainedWithWrites(Session& session, const std::string& cluster) {
+  v1::KeepWritesResponse plan;
+  return !cluster.empty() && CallKeepWrites(session, cluster, /*dry_run=*/true, plan).ok()
+             ? plan.retained()
+             : "";
+}
+
+}  // namespace drover::cli

@@ -1,0 +1,191 @@
+// `drover rollback`, which has a goal, and `drover rollout rollback` and `revert`, which name a
+// rollout.
+#include <algorithm>
+#include <utility>
+#include "controller/cli/commands/commands.h"
+#include "controller/cli/commands/rollouts/follow_route.h"
+#include "controller/cli/commands/rollouts/keep_writes.h"
+#include "controller/cli/commands/rollouts/plan.h"
+#include "controller/cli/local/mode.h"
+#include "controller/cli/local/planning.h"
+#include "controller/cli/local/registry.h"
+#include "controller/cli/older_history.h"
+#include "controller/cli/render/plan.h"
+#include "controller/cli/watch/watch.h"
+
+namespace drover::cli {
+namespace {
+
+// Tier 0: nothing has to be undone but the rollout itself.
+Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout& rollout) {
+  const bool returned = rollout.returned_to_service();
+  session.Say(
+      "rollback of " + rollout.id() +
+      (returned
+           ? ": Drover has already returned to the old version, so this only ends the rollout. "
+           : ": the new image has opened no volume. "
+             "Drover aborts the rollout and starts the nodes that it stopped with the old "
+             "image. ") +
+      "No data is lost.");
+  if (args.plan_only) {
+    session.Say(kDryRunEnding);
+    return session.Show(rollout, {});
+  }
+  if (!session.Confirm("\nabort rollout " + rollout.id() + " now?", args.yes)) return Exit::kError;
+  v1::AbortRolloutRequest request;
+  request.set_id(rollout.id());
+  request.set_reason("rolled back");
+  v1::AbortRolloutResponse response;
+  const grpc::Status status = session.Call(
+      session.connection().rollouts(), &v1::RolloutService::Stub::AbortRollout, request, response);
+  if (!status.ok()) return session.Fail(status);
+  if (args.detach) return Detach(session, response.rollout());
+  // Scripts get every event.
+  const uint64_t since = session.is_table() ? rollout.sequence() : 0;
+  const Exit exit = Watch(session, {.id = rollout.id(), .since = since});
+  return (returned || args.may_continue) && exit == Exit::kAborted
+             ? ExitByNodes(session, rollout.cluster())
+             : exit;
+}
+
+// The options also replace one that does not work.
+bool NeedsAdminCertificate(const RollBackArgs& args, const v1::Plan& plan) {
+  return std::ranges::any_of(plan.checks(), &v1::CheckResult::needs_admin_certificate) ||
+         (plan.tier() == 3 && !args.admin.certificate.empty());
+}
+
+// False if the owner names none.
+StatusOr<bool> StoreAdminCertificateOf(Session& session, const std::string& cluster,
+                                       const RollBackArgs& args) {
+  DROVER_ASSIGN_OR_RETURN(const auto registered, local::RegisteredClusters(session));
+  const auto known = std::ranges::find(registered, cluster, &local::ClusterFile::name);
+  if (known == registered.end()) return false;
+  DROVER_ASSIGN_OR_RETURN(const local::ClusterFile file,
+                          WithAdminCertificate(session, *known, args.admin, !args.yes));
+  if (file.text == known->text) return false;
+  DROVER_ASSIGN_OR_RETURN(const SavedClusterFile saved,
+                          ApplyAndSave(session, file, &*known, /*creates=*/false));
+  if (session.local() == nullptr)
+    session.Say("The controller keeps the admin certificate" +
+                (saved.path.empty() ? ". Your copy of the cluster file lacks it; the present one "
+                                      "is in: drover cluster show " +
+                                          cluster + " -o yaml"
+                                    : ", and " + saved.path + " names it."));
+  return true;
+}
+
+Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
+  const std::string cluster = local::ClusterNamed(session.local(), given.id);
+  if (const grpc::Status found = FindCluster(session, cluster); !found.ok())
+    return session.Fail(found);
+  RollBackArgs args = given;
+  if (args.keep_writes && args.detach)
+    return session.Fail("--keep-writes works only while the command runs, so omit --detach");
+  if (std::exchange(args.keep_writes, false))
+    return RollBackAndKeepWrites(session, cluster, args,
+                                 [&] { return RollBackLastUpgrade(session, args); });
+  args.id = "/";  // matches nothing; to release 8d5fa22, an empty ID is a prefix of every ID
+  args.cluster = cluster;
+  // With a tier, the owner has chosen the step.
+  if (given.tier > 0) return RollBack(session, args);
+  RoutedCommand command;
+  command.request.mutable_goal()->set_cluster(cluster);
+  command.request.mutable_goal()->set_kind(v1::ROLLOUT_KIND_ROLLBACK);
+  command.plan = [&](const v1::FindRouteResponse* route, bool /*is_first*/) {
+    const bool ends = route != nullptr && route->needs_continue();
+    args.ends = ends ? route->rollout().id() : "";
+    return RollBack(session, args);
+  };
+  PlanArgs common;
+  common.cluster = cluster;
+  common.yes = given.yes;
+  common.dry_run = given.plan_only;
+  common.detach = given.detach;
+  common.may_continue = given.may_continue;
+  return FollowRoute(session, common, command);
+}
+
+}  // namespace
+
+Exit RollBack(Session& session, const RollBackArgs& args) {
+  if (args.tier > 3) {
+    return session.Fail("--tier " + std::to_string(args.tier) + ": expected 1, 2 or 3");
+  }
+  if (args.plan_only && !args.admin.certificate.empty())
+    return session.Fail(
+        "a dry run stores no certificate. Omit --dry-run: the rollback shows its plan before it "
+        "asks");
+  PlanArgs start;
+  start.yes = args.yes || args.plan_only;
+  start.detach = args.detach;
+  const Status can = CanRun(session, start);
+  if (!can.ok()) return session.Fail(can);
+  v1::RollBackRolloutRequest request;
+  request.set_id(args.id);
+  if (!args.cluster.empty()) request.set_cluster(args.cluster);
+  request.set_tier(args.tier);
+  request.set_revert(args.revert);
+  if (!args.ends.empty()) request.set_ends(args.ends);
+  for (const std::string& check : args.waive.checks) request.add_waive(check);
+  request.set_waive_reason(args.waive.reason);
+  v1::RollBackRolloutResponse response;
+  const auto ask = [&] {
+    return session.Call(session.connection().rollouts(), &v1::RolloutService::Stub::RollBackRollout,
+                        request, response, kObserveTimeout);
+  };
+  grpc::Status status = ask();
+  // An older controller ignores the cluster, and finds no rollout with that ID.
+  if (request.has_cluster() && status.error_code() == grpc::StatusCode::NOT_FOUND) {
+    request.clear_cluster();
+    status = older::FindLastUpgrade(session, args.cluster, *request.mutable_id());
+    if (status.ok()) status = ask();
+  }
+  if (status.ok() && !args.plan_only && NeedsAdminCertificate(args, response.plan())) {
+    const StatusOr<bool> stored = StoreAdminCertificateOf(session, response.plan().cluster(), args);
+    if (!stored.ok()) return session.Fail(stored.status());
+    if (*stored) status = ask();
+  }
+  if (!status.ok()) return session.Fail(status);
+  if (args.revert && response.plan().reverts().empty()) {
+    return session.Fail("this controller cannot revert a rollback: upgrade drover-controller");
+  }
+  if (!response.has_plan()) return AbortInstead(session, args, response.rollout());
+  if (!args.plan_only) return RunPlan(session, start, response.plan());
+  const Exit exit =
+      session.Show(response.plan(), local::PlanLines(response.plan(), session.OutView()));
+  if (exit != Exit::kOk) return exit;
+  if (IsBlocked(response.plan())) return Exit::kRefused;
+  session.Say(session.options().verbose
+                  ? "nothing was changed; start it with: drover apply " + response.plan().id()
+                  : kDryRunEnding);
+  return Exit::kOk;
+}
+
+void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
+  if (!args.revert) {
+    sub->add_option("--tier", args.tier,
+                    "1: rebuild nodes from replicas; 2: restore volume backups; 3: restore the "
+                    "snapshot into a new cluster (default: the best available)")
+        ->type_name("N");
+  }
+  AddWaive(sub, args.waive);
+  sub->add_flag("--dry-run,--plan", args.plan_only, "Show the plan, and change nothing");
+  if (!args.revert) AddAdminCertificateOptions(sub, args.admin);
+  sub->add_flag("-y,--yes", args.yes, "Do not ask for confirmation");
+  sub->add_flag("--detach", args.detach, "Start the rollout without watching it");
+}
+
+void AddRollBack(ArgParser& app, Command& selected) {
+  auto args = std::make_shared<RollBackArgs>();
+  ArgParser* sub =
+      app.add_subcommand("rollback", "Roll back the last upgrade, after showing any data loss");
+  AddName(sub, "name", args->id, "CLUSTER", "Cluster name");
+  AddRollBackOptions(sub, *args);
+  AddContinue(sub, args->may_continue);
+  sub->add_flag("--keep-writes", args->keep_writes,
+                "Afterwards, copy what was written since the backup into the restored cluster");
+  OnRun(sub, selected, args, &RollBackLastUpgrade);
+  Declare(sub, selected, {.path = local::PathUse::kHistory});
+}
+
+}  // namespace drover::cli
