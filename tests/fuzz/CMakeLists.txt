@@ -20,12 +20,20 @@ endfunction()
 
 drover_fuzz_target(answers drover_index_calls
   controller/jobs/rehearsal/answer_summary.cc controller/jobs/rehearsal/search_results.cc controller/opensearch/parse/json_access.cc)
+drover_fuzz_target(container_http drover_docker agent/docker/container_http.cc common/base/status.cc)
 drover_fuzz_target(engine_guard drover_docker agent/docker/engine_guard.cc)
 drover_fuzz_target(image_editor drover_compose
   agent/compose/project/accounts.cc agent/compose/editing/image_editor.cc agent/compose/project/operator_environment.cc
   agent/compose/project/project_files.cc agent/compose/editing/traced_image.cc agent/compose/project/variables.cc agent/compose/project/yaml_lookup.cc
   agent/docker/engine.cc agent/docker/image_reference.cc agent/policy/policy.cc
   common/base/files.cc common/base/status.cc common/crypto/hash.cc)
+drover_fuzz_target(mount_editor drover_compose
+  agent/compose/editing/mount_editor.cc agent/compose/editing/yaml_text.cc agent/compose/project/yaml_lookup.cc
+  agent/compose/project/discovery.cc agent/compose/project/outcome.cc agent/compose/project/project_files.cc
+  agent/docker/engine.cc agent/policy/policy.cc
+  common/base/files.cc common/base/status.cc common/base/words.cc)
+target_link_libraries(mount_editor_fuzz PRIVATE drover_agent_proto_messages)
+drover_fuzz_target(node_log drover_health common/health/node_log.cc common/base/words.cc)
 drover_fuzz_target(node_metadata drover_volumes agent/volumes/node_metadata.cc)
 drover_fuzz_target(search_file drover_cli
   common/base/quoting.cc common/base/status.cc
