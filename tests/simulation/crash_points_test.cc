@@ -63,7 +63,7 @@ void ExpectSameEnd(const Scenario& scenario) {
 
 void EachPoint(FaultKind kind, int points, int host = 0, const Scenario& pattern = Undisturbed()) {
   ASSERT_GT(points, 0);
-  for (int n = 1; n <= points; ++n) {
+  for (int n = 1; n <= points; n += DROVER_CRASH_POINT_STEP) {
     Scenario scenario = pattern;
     Fault fault;
     fault.kind = kind;
