@@ -136,6 +136,25 @@ bool WaitsForWhoIsDown(const Rollout& rollout) {
                      [](const MemberState& m) { return m.node.stopped(); });
 }
 
+// An abort ends only when the cluster has taken its settings back.
+Status CheckClusterCanReturn(const Rollout& rollout) {
+  const Plan& plan = *rollout.plan;
+  if (rollout.phase != Phase::kPaused || plan.StopsAll() || plan.undo || !plan.ChangesVersion())
+    return OkStatus();
+  for (size_t i = 0; i < rollout.members.size(); ++i) {
+    const MemberState& node = rollout.members[i];
+    if (!TakesClusterDown(plan, static_cast<int>(i)) || !node.node.stopped() ||
+        !node.NewImageRan() || !node.failure || !health::IsFaultOfContainer(node.failure->cause))
+      continue;
+    return FailedPrecondition(
+        "its only cluster manager " + plan.members[i].name +
+        " has failed, so an abort would wait for it without end. After a fix: " +
+        printed::Resume(rollout.id.str()) +
+        "; or roll back: " + printed::RollbackOf(rollout.id.str()));
+  }
+  return OkStatus();
+}
+
 Status CanPause(const Rollout& rollout, const Asked& asked) {
   const bool rests = rollout.phase == Phase::kPaused || IsPausing(rollout);
   const bool needs_resume =
@@ -313,7 +332,7 @@ Status CanAsk(const Rollout& rollout, const Asked& asked) {
       if (const std::string why = StandsBetween(rollout); !why.empty()) {
         return FailedPrecondition(why);
       }
-      return OkStatus();
+      return CheckClusterCanReturn(rollout);
     case Request::kHandOver:
       if (paused || WaitsForTheClusterAlone(rollout)) return OkStatus();
       return FailedPrecondition("rollout " + id + " is " + state + ", not paused");

@@ -196,7 +196,7 @@ std::string SoleManagerDown(const Engine& e) {
     const std::string id = e.r().id.str();
     return "; its only cluster manager " + e.planned(i).name + " is down: fix the cause, then " +
            printed::Resume(id) +
-           (m.failure && m.failure->other_data
+           (m.failure && (m.failure->other_data || health::IsFaultOfContainer(m.failure->cause))
                 ? ""
                 : "; or " + printed::Abort(id) + " starts it as it is");
   }

@@ -254,7 +254,7 @@ TEST(OneNode, AFailureSaysWhatBringsTheSettingsBack) {
   h.Run([&] { return said.find("os-1 is down: fix the cause") != std::string::npos; });
   EXPECT_EQ(h.rollout().phase, Phase::kRestoring);
   EXPECT_THAT(said, HasSubstr("drover rollout resume 7f3c9a1e"));
-  EXPECT_THAT(said, HasSubstr("drover rollout abort 7f3c9a1e starts it"));
+  EXPECT_THAT(said, ::testing::Not(HasSubstr("drover rollout abort")));
   h.members["os-1"].boot = Harness::Member::Boot::kJoins;
   h.Ask(Request::kAbort);
   h.Run();
