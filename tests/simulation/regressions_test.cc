@@ -375,5 +375,11 @@ TEST(Regression, APauseRestoresTheSettingsOnceItsNodesHaveRejoined) {
     ControllerDiesBeforeCommit count=12)");
 }
 
+TEST(Regression, AFailedNodeReturnsAlthoughItsBatchHasLostAHost) {
+  ExpectNoViolation(R"(seed=83300016576 members=5 max_unavailable=2 watches
+    HostReboots host=3 at=8626 lasts=126276
+    NodeHangs host=4)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

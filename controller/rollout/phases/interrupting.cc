@@ -3,6 +3,7 @@
 #include "common/base/printed_commands.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/draining.h"
+#include "controller/rollout/returning/return_to_service.h"
 
 namespace drover::rollout {
 namespace {
@@ -59,6 +60,17 @@ int NodeDownWithoutAgent(const Engine& e) {
 }
 
 void PauseWithoutAgent(Engine& e, int i) {
+  // A node of the same batch that has failed on another host can still return.
+  const auto may_return = [&e](int other) {
+    const auto& failure = e.member(other).failure;
+    return failure && failure->aftermath == Aftermath::kSettled && !e.Lost(e.planned(other).host);
+  };
+  const auto has_failed = [&e](int other) { return e.member(other).failure.has_value(); };
+  const std::vector<int> batch = e.Batch();
+  if (const auto failed = std::ranges::count_if(batch, has_failed);
+      e.r().phase == Phase::kRolling && !e.plan().StopsAll() && failed > 0 &&
+      failed == std::ranges::count_if(batch, may_return) && AdvanceReturn(e) == Flow::kWait)
+    return;
   const PlannedMember& planned = e.planned(i);
   e.r().resume_phase = Phase::kRolling;
   Pause(e, planned.name + " is down, and the agent of " + planned.host +
