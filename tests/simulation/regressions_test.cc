@@ -381,5 +381,12 @@ TEST(Regression, AFailedNodeReturnsAlthoughItsBatchHasLostAHost) {
     NodeHangs host=4)");
 }
 
+TEST(Regression, AnAbortedRollbackNamesAFileThatItCouldNotRead) {
+  ExpectNoViolation(R"(seed=83300008524 undo=1 pause_after_first shared hooks
+    Pause at=1226
+    EngineDown host=2 at=52333 lasts=19105
+    Abort at=69995)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -93,12 +93,15 @@ bool IsPlanned(const Engine& e, const std::string& host, const std::string& proj
   return false;
 }
 
-// The Engine of a node that was not rolled back does not answer, so its file could not be read.
-void AddUnreadNeighbours(const Engine& e, int i, std::vector<std::string>* lines) {
+// The services beside a node that was not rolled back, if they could not be read.
+void AddUnreadNeighbours(const Engine& e, int i, const World& world,
+                         std::vector<std::string>* lines) {
   const PlannedMember& member = e.planned(i);
   if (e.member(i).step == MemberStep::kDone) return;
   for (const std::string& service : member.along) {
-    if (IsPlanned(e, member.host, member.project, service)) continue;
+    if (IsPlanned(e, member.host, member.project, service) ||
+        world.Service(member.host, member.project, service) != nullptr)
+      continue;
     PlannedMember neighbour;
     neighbour.name = service;
     for (const PlannedMember& other : e.plan().others) {
@@ -117,7 +120,7 @@ void AddNeighboursAhead(const Engine& e, const World& world, std::vector<std::st
   for (int i = 0; i < e.members(); ++i) {
     const PlannedMember& member = e.planned(i);
     const ServiceView* own = world.Service(member.host, member.project, member.service);
-    if (own == nullptr) AddUnreadNeighbours(e, i, lines);
+    AddUnreadNeighbours(e, i, world, lines);
     if (own == nullptr || !own->container || own->container->image != own->image) continue;
     for (const std::string& name : member.along) {
       const ServiceView* service = world.Service(member.host, member.project, name);
