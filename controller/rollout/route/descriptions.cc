@@ -81,7 +81,7 @@ std::string DescribeNothingToRollBack(const Situation& now) {
       earlier == nullptr ? ""
                          : " To undo the one before it: " + printed::RollbackOf(earlier->id.str());
   return now.cluster + " runs " + now.Oldest().value_or(Version()).ToString() +
-         (last != nullptr
+         (last != nullptr || now.EndsWithRollback()
               ? "; its last upgrade is already undone." + offer
               : ". Drover has not upgraded it, so it has no backup from just before that version.");
 }

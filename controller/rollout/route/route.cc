@@ -80,7 +80,7 @@ class Router {
     if (open_ != nullptr && open_->plan->undo) return Abort();
     if (const auto gone = HostsGone()) return *gone;
     // The plan then fails, so the command does not exit with 0.
-    if (has_no_upgrade && s_.EndedAttempt() == nullptr) return {};
+    if (has_no_upgrade && s_.EndedAttempt() == nullptr && !s_.EndsWithRollback()) return {};
     return {.step = RouteStep::kNone, .text = DescribeNothingToRollBack(s_)};
   }
 

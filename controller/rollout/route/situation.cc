@@ -143,6 +143,10 @@ const Rollout* Situation::EndedAttempt() const {
   return is_attempt && Newest() == ParseVersion(before) ? &last : nullptr;
 }
 
+bool Situation::EndsWithRollback() const {
+  return !history->rollouts().empty() && history->rollouts().front().phase == Phase::kRolledBack;
+}
+
 bool Situation::UpgradeFailedOn(const NodeSituation& node) const {
   if (upgrade == nullptr || upgrade->plan->request.repair || upgrade->phase == Phase::kSucceeded)
     return false;

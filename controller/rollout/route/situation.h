@@ -59,6 +59,8 @@ struct Situation {
   // The newest rollout, if it is an aborted upgrade that has left the cluster as it was. The same
   // rollback command may have aborted it.
   [[nodiscard]] const Rollout* EndedAttempt() const;
+  // Whether the newest rollout is a complete rollback, also of an upgrade by hand.
+  [[nodiscard]] bool EndsWithRollback() const;
   // Whether the node has failed in `upgrade`, on the image that its container still has.
   [[nodiscard]] bool UpgradeFailedOn(const NodeSituation& node) const;
 };
