@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/base/printed_commands.h"
 #include "controller/cli/commands/clusters/cluster_now.h"
 #include "controller/cli/local/access_change.h"
 #include "controller/cli/local/mode.h"
@@ -121,7 +122,19 @@ class RolloutWatch {
       if (from->second == "RESTORING") without_pause_ = false;
     }
     if (HasEnded(rollout_.state())) return true;
-    return rollout_.state() == v1::ROLLOUT_STATE_PAUSED && !options_.through_pauses;
+    return !options_.through_pauses &&
+           (rollout_.state() == v1::ROLLOUT_STATE_PAUSED || AwaitsStoppedCluster());
+  }
+
+  // A cleanup has no time limit, and only the owner can end this wait.
+  bool AwaitsStoppedCluster() {
+    constexpr Millis kLongestCleanup{120'000};
+    if (rollout_.state() != v1::ROLLOUT_STATE_RESTORING || !rollout_.has_wait() ||
+        rollout_.wait().has_until() || rollout_.changed_settings().empty() ||
+        session_.OutView().now - ToTime(rollout_.wait().since()) < kLongestCleanup)
+      return false;
+    const std::optional<v1::Cluster> cluster = FetchClusterNow(session_, rollout_.cluster());
+    return cluster && cluster->verdict().state() == "down";
   }
 
   // It ends with the repair that follows the move.
@@ -139,8 +152,14 @@ class RolloutWatch {
     }
     const v1::Cluster* cluster = cluster_ ? &*cluster_ : nullptr;
     const View view = session_.ErrView();
+    const bool awaits_cluster = rollout_.state() == v1::ROLLOUT_STATE_RESTORING;
+    if (awaits_cluster) {
+      session_.Say("The cleanup continues when the cluster answers again. To start its nodes: " +
+                       printed::Repair(rollout_.cluster()),
+                   Tone::kWarn);
+    }
     // The command ends with a repair that fails, so the owner needs its next steps.
-    if (options_.is_preliminary && !(rollout_.repair() && has_stopped_)) {
+    if (awaits_cluster || (options_.is_preliminary && !(rollout_.repair() && has_stopped_))) {
       rollout_.clear_actions();
       rollout_.clear_next_commands();
       rollout_.clear_next_steps();
