@@ -45,7 +45,7 @@ std::string CostOfOutdatedBackups(const Rollout& rollout) {
 std::string CostOfRetry(const Rollout& rollout) {
   if (!HasReturned(rollout)) {
     const std::string backups = CostOfOutdatedBackups(rollout);
-    return "may fail again unless the cause is fixed" + (backups.empty() ? "" : "; it " + backups);
+    return kMayFailAgain + (backups.empty() ? "" : "; it " + backups);
   }
   const std::string nodes =
       rollout.plan->StopsAll() ? "the cluster" : NodesThat(rollout, [](const MemberState& node) {

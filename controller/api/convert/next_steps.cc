@@ -71,7 +71,7 @@ std::optional<Candidate> StepOn(const pb::Action& action, const Rollout& rollout
         return Asking(*request, action.purpose(), "Goes on.", action.cost());
       const std::string cost = action.purpose() == pb::ACTION_PURPOSE_RETRY && action.has_cost()
                                    ? action.cost()
-                                   : "may fail again unless the cause is fixed";
+                                   : kMayFailAgain;
       return Asking(*request, pb::ACTION_PURPOSE_RETRY, "Tries again.",
                     cost + "; it also takes a fixed image or a newer patch");
     }
