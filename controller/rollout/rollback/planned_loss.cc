@@ -40,16 +40,6 @@ void ExpectSections(std::map<std::string, InventorySection> sections, Inventory*
   });
 }
 
-// Those that clients deleted between the inventory and the snapshot.
-void RemoveDeletedIndexes(const SnapshotView& snapshot, const ClusterContents& contents,
-                          Inventory* expected) {
-  for (const auto& [name, at] : contents.deleted_indices) {
-    if (at < expected->at || std::ranges::count(snapshot.indices, name) > 0) continue;
-    expected->sections[kIndexSection].objects.erase(IndexObject(name));
-    expected->documents.erase(name);
-  }
-}
-
 }  // namespace
 
 // A plan of an earlier release does not list them, and then the cluster may.
@@ -82,10 +72,8 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   } else if (const RepositoryView& known = undone.plan->repository; known.exists) {
     undo.expected.repositories = {{known.name, known.type, known.settings}};
   }
-  if (undo.tier == 3 && undone.inventory && world.way_back && IsWhole(*world.way_back)) {
-    ExpectIndexesOf(*world.way_back, &undo.expected);
-    RemoveDeletedIndexes(*world.way_back, world.contents, &undo.expected);
-  }
+  if (undo.tier == 3 && undone.inventory && world.way_back && IsWhole(*world.way_back))
+    ExpectIndexesOf(*world.way_back, world.contents, &undo.expected);
   const bool answers = !undo.start_uuid.empty();
   const bool is_same_cluster = undo.start_uuid == plan->ClusterUuid();
   const Inventory now = TakeInventory(plan->spec, world);

@@ -73,8 +73,14 @@ std::string DescribeFirstAttempt(const Undo& undo, const std::string& retained) 
          "; the data that this rollback replaces stays only in the leftover " + retained;
 }
 
-void ExpectIndexesOf(const SnapshotView& snapshot, Inventory* expected) {
+void ExpectIndexesOf(const SnapshotView& snapshot, const ClusterContents& contents,
+                     Inventory* expected) {
   InventorySection& indexes = expected->sections[kIndexSection];
+  for (const auto& [name, at] : contents.deleted_indices) {
+    if (at < expected->at || std::ranges::count(snapshot.indices, name) > 0) continue;
+    indexes.objects.erase(IndexObject(name));
+    expected->documents.erase(name);
+  }
   if (indexes.error.empty() || indexes.objects.empty()) return;
   InventorySection kept;
   for (const std::string& name : snapshot.indices)

@@ -16,8 +16,10 @@ uint64_t DocumentsAdded(const Inventory& before, const Inventory& now);
 // Which data a revert returns, for a rollback with a `first_attempt`. `retained` names its own.
 std::string DescribeFirstAttempt(const Undo& undo, const std::string& retained);
 
-// Without an inventory from the time of the snapshot, its own list of indexes is all there is.
-void ExpectIndexesOf(const SnapshotView& snapshot, Inventory* expected);
+// Leaves out the indexes that clients deleted between the inventory and the snapshot. Without an
+// inventory from that time, the snapshot's own list of indexes is all there is.
+void ExpectIndexesOf(const SnapshotView& snapshot, const ClusterContents& contents,
+                     Inventory* expected);
 
 // What a restore of the snapshot loses besides the objects that can be named.
 std::string UnnamedLoss(const Inventory& expected, const Inventory& now, bool is_same_cluster);
