@@ -148,8 +148,8 @@ std::string DescribeMissingBackups(const Engine& e) {
       nodes.push_back(i);
   }
   if (nodes.empty()) return "";
-  return "no volume backup of " + NamesOf(e, nodes) +
-         " was taken, because the new image had already been started";
+  return "there is no volume backup of " + NamesOf(e, nodes) +
+         ", because the new image had already been started";
 }
 
 void AddBackupsInVolumes(Engine& e) {
