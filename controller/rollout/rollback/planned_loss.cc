@@ -98,6 +98,8 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   }
   if (undo.tier == 3 && plan->spec.HasCredentials())
     undo.loss += "; users, roles and passwords return to those in the snapshot";
+  if (undo.tier == 2 && undo.lossy && !plan->Reverts() && plan->spec.HasCredentials())
+    undo.loss += "; users, roles and passwords return to those in the backup";
   if (undo.tier == 3 && !CanThrottle(plan->Target())) {
     undo.loss +=
         "; " + plan->Target() +
