@@ -68,7 +68,9 @@ class EarlierUpgradeTest(RehearsalCase):
         self.call("PUT", "/second/_doc/1", {})
         self.says(("rollback", ".", "--yes", *NO_TRIAL), 0)
         self.says(("rollout", "rollback", first, "--local", "--yes", *NO_TRIAL), 0)
+        self.says((*upgrade, NEW, "--dry-run"), 0, "lost can no longer be kept")
         self.says(("rollback", ".", *KEEP), 0, "1 document created", "does not cover the writes that the earlier rollback")
+        self.assertNotIn("can no longer be kept", " ".join(self.says((*upgrade, NEW, "--dry-run"), 0).split()))
         self.assertTrue(self.call("GET", "/first/_doc/1")["found"])
 
 

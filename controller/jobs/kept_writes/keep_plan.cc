@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/capabilities.h"
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
@@ -113,16 +114,30 @@ std::vector<const rollout::Rollout*> RollbacksInEffect(const rollout::UpgradeHis
   return rollbacks;
 }
 
-Status NoteEarlierRollbacks(store::RolloutStore& store,
-                            const std::vector<const rollout::Rollout*>& rollbacks,
+// The one whose writes the command copies. Null if the last upgrade is in effect. The owner may
+// have gone on to roll back an earlier upgrade.
+const rollout::Rollout* LatestRollback(const rollout::UpgradeHistory& history) {
+  const rollout::Rollout* upgrade = history.LastUpgrade();
+  const rollout::Rollout* undo = upgrade == nullptr ? nullptr : history.UndoneBy(upgrade->id.str());
+  if (undo == nullptr || undo->phase != rollout::Phase::kRolledBack) return nullptr;
+  const std::vector<const rollout::Rollout*> rollbacks = RollbacksInEffect(history);
+  return !rollbacks.empty() && history.Find(rollbacks.front()->plan->undo->rollout) != nullptr
+             ? rollbacks.front()
+             : undo;
+}
+
+StatusOr<bool> HasWritesToKeep(store::RolloutStore& store, const rollout::Rollout& rollback) {
+  if (!CanKeepWrites(*rollback.plan)) return false;
+  KeepPlan plan;
+  DROVER_RETURN_IF_ERROR(ReadEarlierRuns(store, rollback, &plan));
+  return !plan.shown.is_complete();
+}
+
+Status NoteEarlierRollbacks(store::RolloutStore& store, const rollout::UpgradeHistory& history,
                             const rollout::Rollout* latest, KeepPlan* plan) {
-  for (const rollout::Rollout* earlier : rollbacks) {
-    if (earlier == latest || !earlier->plan->undo->lossy ||
-        !earlier->plan->undo->expected.marks.is_read)
-      continue;
-    KeepPlan other;
-    DROVER_RETURN_IF_ERROR(ReadEarlierRuns(store, *earlier, &other));
-    if (other.shown.is_complete()) continue;
+  for (const rollout::Rollout* earlier : RollbacksInEffect(history)) {
+    DROVER_ASSIGN_OR_RETURN(const bool has_writes, HasWritesToKeep(store, *earlier));
+    if (earlier == latest || !has_writes) continue;
     plan->shown.add_notes("this does not cover the writes that the earlier rollback " +
                           earlier->id.str() + " has lost");
   }
@@ -201,6 +216,14 @@ StatusOr<std::set<std::string>> IndexesWithDeletions(
   return names;
 }
 
+std::string NoteOnUnkeptWrites(store::RolloutStore& store, const std::string& cluster) {
+  const auto history = driver::LoadHistory(store, cluster);
+  const rollout::Rollout* rollback = history.ok() ? LatestRollback(*history) : nullptr;
+  if (rollback == nullptr || !HasWritesToKeep(store, *rollback).value_or(false)) return "";
+  return "after this upgrade, the writes that rollback " + rollback->id.str() +
+         " lost can no longer be kept; to keep them first: " + printed::KeepWrites(cluster);
+}
+
 StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster) {
   DROVER_ASSIGN_OR_RETURN(const auto record, parts.clusters->GetCluster(cluster));
   DROVER_ASSIGN_OR_RETURN(const auto spec, parts.parse_cluster_file(record.file, cluster));
@@ -209,17 +232,10 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
   const rollout::Rollout* upgrade = history.LastUpgrade();
   // The rollback says that there is nothing to undo.
   if (upgrade == nullptr) return plan;
-  const rollout::Rollout* rollback = history.UndoneBy(upgrade->id.str());
-  if (rollback != nullptr && rollback->phase != rollout::Phase::kRolledBack) rollback = nullptr;
-  const std::vector<const rollout::Rollout*> rollbacks = RollbacksInEffect(history);
-  // The owner may have gone on to roll back an earlier upgrade.
-  if (rollback != nullptr && !rollbacks.empty()) {
-    if (const rollout::Rollout* undone = history.Find(rollbacks.front()->plan->undo->rollout)) {
-      upgrade = undone;
-      rollback = rollbacks.front();
-    }
-  }
-  DROVER_RETURN_IF_ERROR(NoteEarlierRollbacks(*parts.rollouts, rollbacks, rollback, &plan));
+  const rollout::Rollout* rollback = LatestRollback(history);
+  if (const auto* undone = rollback ? history.Find(rollback->plan->undo->rollout) : nullptr)
+    upgrade = undone;
+  DROVER_RETURN_IF_ERROR(NoteEarlierRollbacks(*parts.rollouts, history, rollback, &plan));
   if (rollback != nullptr) {
     plan.shown.set_rollback(rollback->id.str());
     plan.shown.set_is_complete(!rollback->plan->undo->lossy);

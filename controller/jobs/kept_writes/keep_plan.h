@@ -31,6 +31,9 @@ struct KeepPlan {
 // Changes nothing. FAILED_PRECONDITION says why no write can be kept.
 StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster);
 
+// For the plan of an upgrade. Empty unless the latest rollback has writes left to keep.
+std::string NoteOnUnkeptWrites(store::RolloutStore& store, const std::string& cluster);
+
 // The indexes of clients in which more documents may have been deleted since the rollback than
 // `own_deletions` has. A restart resets the counters, so each index that has had one is among them.
 StatusOr<std::set<std::string>> IndexesWithDeletions(
