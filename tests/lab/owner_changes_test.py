@@ -20,6 +20,8 @@ from single_host_test import HOST, NEW, OLD, UPGRADE
 RESTART = ("restart", ".", "--yes", "--accept-downtime")
 DISABLED = "plugins.security.disabled=true"
 ENABLED = "plugins.security.disabled=false"
+EARLIER = "2.19.3"
+ROLLED_BACK = 6
 SECURED = images.reference(NEW, secured.REPOSITORY)
 CERTIFICATES = f"      - ./certs:{HOME}/config/certs:ro\n"
 YEAR = timedelta(days=365)
@@ -97,6 +99,24 @@ class LongAccessTest(OwnerCase):
         self.expect(self.type_hint(output, r"rollout watch \S+", *self.login), 0, "Restarted")
         self.use_tls(True)
         self.assert_cluster(NEW)
+
+    def test_a_rollback_restores_an_earlier_password(self):
+        write_certificates(self.directory / "certs", YEAR)
+        self.use_tls(True)
+        image = images.reference(EARLIER, secured.REPOSITORY)
+        self.start(node("opensearch", image, SINGLE, ENABLED, *secured.NODE_SETTINGS, more=CERTIFICATES))
+        self.seed()
+        secured.make_user(self.client)
+        login = ("--user", secured.USER, *self.login)
+        write_file(self.password, secured.PASSWORD + "\n")
+        self.says((*UPGRADE, *login), 0)
+        changed = secured.PASSWORD.upper() + "-b"
+        self.call("PUT", f"/_plugins/_security/api/internalusers/{secured.USER}", {"password": changed, "backend_roles": ["admin"]})
+        write_file(self.password, changed + "\n")
+        output = self.says(("rollback", ".", "--yes"), 1, "passwords return", "refuses the stored password")
+        write_file(self.password, secured.PASSWORD + "\n")
+        self.expect(self.type_hint(output, r"rollout watch \S+", *login), ROLLED_BACK, "Rolled back")
+        self.assert_cluster(EARLIER)
 
     def test_security_cannot_be_rolled(self):
         names = ("opensearch", "second")
@@ -228,5 +248,5 @@ if __name__ == "__main__":
     with exclusive():
         hosts.bring_up(1, "h2")
         images.ensure([OLD, NEW])
-        secured.ensure([NEW])
+        secured.ensure([EARLIER, NEW])
     unittest.main()

@@ -1,4 +1,4 @@
-// Follows a cluster whose rollout turns its security on or off.
+// Follows a cluster whose rollout turns its security on or off, or restores its users.
 #ifndef DROVER_CONTROLLER_CLI_LOCAL_ACCESS_CHANGE_H_
 #define DROVER_CONTROLLER_CLI_LOCAL_ACCESS_CHANGE_H_
 

@@ -1,4 +1,5 @@
 #include "controller/cli/render/verdict.h"
+
 #include "common/base/printed_commands.h"
 
 namespace drover::cli {
@@ -10,6 +11,15 @@ bool HasBadVerdict(const v1::Cluster& cluster) {
 Tone ToneOfVerdict(const std::string& verdict) {
   if (verdict == "serving") return Tone::kGood;
   return verdict == "down" || verdict == "failed" ? Tone::kBad : Tone::kWarn;
+}
+
+Lines RenderLostAccess(const v1::Cluster& cluster, int indent, const View& view) {
+  Lines out;
+  if (view.in_fleet && (cluster.access_fault() == v1::ACCESS_FAULT_LOGIN ||
+                        cluster.access_fault() == v1::ACCESS_FAULT_CLIENT_CERTIFICATE))
+    AppendWrapped(out, "To renew Drover's access: " + printed::UpdateCluster(cluster.name()),
+                  indent, Tone::kWarn, view);
+  return out;
 }
 
 Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, const View& view) {
@@ -28,10 +38,7 @@ Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, co
     const std::string version =
         cluster->version().empty() ? "" : (is_plain ? ", on " : runs) + cluster->version();
     say(" " + cluster->verdict().text() + version + ".", ToneOfVerdict(cluster->verdict().state()));
-    if (view.in_fleet && (cluster->access_fault() == v1::ACCESS_FAULT_LOGIN ||
-                          cluster->access_fault() == v1::ACCESS_FAULT_CLIENT_CERTIFICATE))
-      AppendWrapped(out, "First renew its access: " + printed::UpdateCluster(cluster->name()), 0,
-                    Tone::kWarn, view);
+    Append(out, RenderLostAccess(*cluster, 0, view));
   } else if (cluster->health().empty()) {  // a service, or an older controller
     say(" is DOWN, or does not answer Drover.", Tone::kBad);
   } else if (cluster->health() == "red") {

@@ -15,6 +15,9 @@ bool HasBadVerdict(const v1::Cluster& cluster);
 // For the verdict on a node or a cluster.
 Tone ToneOfVerdict(const std::string& verdict);
 
+// The command that renews it. Empty in single-host mode, where the next command asks for a login.
+Lines RenderLostAccess(const v1::Cluster& cluster, int indent, const View& view);
+
 // Health and exposure, beginning with `subject`. `cluster` is as it was just observed, or null if
 // that failed.
 Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, const View& view);

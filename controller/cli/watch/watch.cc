@@ -30,6 +30,7 @@ class RolloutWatch {
     if (!is_short_) return;
     output_.DescribeEvents([this](const v1::Event& event) {
       Lines lines = steps_.Describe(event, rollout_, session_.OutView());
+      if (event.kind() == "cluster.error") Append(lines, DescribeLostAccess());
       waits_.Remember(lines);
       return lines;
     });
@@ -56,6 +57,15 @@ class RolloutWatch {
   }
 
  private:
+  // The rollout waits for the cluster, and only the owner can let it in again. Is said once.
+  Lines DescribeLostAccess() {
+    if (has_named_lost_access_ || !session_.OutView().in_fleet) return {};
+    const std::optional<v1::Cluster> cluster = FetchClusterNow(session_, rollout_.cluster());
+    Lines lines = RenderLostAccess(cluster.value_or(v1::Cluster()), 4, session_.OutView());
+    has_named_lost_access_ = !lines.empty();
+    return lines;
+  }
+
   Exit LogInFirst() {
     session_.Say(
         "The new container has security, so Drover needs a login before it stops the node.");
@@ -63,9 +73,12 @@ class RolloutWatch {
     return supplied.ok() ? options_.with_login() : session_.Fail(supplied);
   }
 
-  // Nothing could verify it before the node had security.
+  // Nothing could verify it before the node had security, or the users of its backup.
   Exit LogInAgain() {
-    session_.Say("OpenSearch runs with security now, but refuses that login.", Tone::kWarn);
+    session_.Say(rollout_.changes_security()
+                     ? "OpenSearch runs with security now, but refuses that login."
+                     : "OpenSearch refuses the stored password. A rollback restores earlier ones.",
+                 Tone::kWarn);
     if (const Status supplied = local::SupplyLogin(session_); !supplied.ok()) {
       const Exit exit = session_.Fail(supplied);
       session_.Say("To finish: drover rollout watch " + options_.id +
@@ -189,6 +202,7 @@ class RolloutWatch {
   v1::Rollout rollout_;
   bool has_stopped_ = false;  // before its target
   bool login_is_refused_ = false;
+  bool has_named_lost_access_ = false;
   std::optional<v1::Cluster> cluster_;  // as it was then
   StepLog steps_;
   WaitLog waits_;
