@@ -31,6 +31,7 @@
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/rollback/left_to_owner.h"
+#include "controller/rollout/rollback/missing_backups.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
@@ -141,12 +142,8 @@ void AddUndone(Engine& e, const World& world) {
 std::string DescribeMissingBackups(const Engine& e) {
   if (!e.plan().StopsAll() || e.plan().undo || e.plan().request.repair || !NewImageRan(e.r()))
     return "";
-  const UsableBackups backups = e.r().backups.ForRollback(e.r().members);
-  std::vector<int> nodes;
-  for (int i = 0; i < e.members(); ++i) {
-    if (!e.planned(i).cold_copy.empty() && backups.paths[static_cast<size_t>(i)].empty())
-      nodes.push_back(i);
-  }
+  std::vector<int> nodes = NodesWithoutBackup(e.r());
+  std::erase_if(nodes, [&e](int i) { return e.planned(i).cold_copy.empty(); });
   if (nodes.empty()) return "";
   return "there is no volume backup of " + NamesOf(e, nodes) +
          ", because the new image had already been started";

@@ -12,6 +12,7 @@
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/late_count.h"
+#include "controller/rollout/rollback/missing_backups.h"
 #include "controller/rollout/rollback/undo_files.h"
 
 namespace drover::rollout {
@@ -136,15 +137,14 @@ WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
         "the volume backups need every node, and the cluster file no longer lists " + Join(removed);
     return way;
   }
-  const UsableBackups backups = rollout.backups.ForRollback(rollout.members);
-  for (size_t i = 0; i < rollout.members.size(); ++i) {
-    if (!backups.paths[i].empty() || rollout.plan->members[i].added) continue;
-    way.because = "there is no volume backup of " + rollout.plan->members[i].name;
+  if (const std::vector<int> nodes = NodesWithoutBackup(rollout); !nodes.empty()) {
+    way.because = "there is no volume backup of " +
+                  rollout.plan->members[static_cast<size_t>(nodes.front())].name;
     return way;
   }
   way.tier = 2;
   way.does = "restore the volume backup of every node";
-  CountLoss(rollout, backups, cluster, &way);
+  CountLoss(rollout, rollout.backups.ForRollback(rollout.members), cluster, &way);
   return way;
 }
 
