@@ -310,15 +310,12 @@ WayBack FindWayBack(const Rollout& rollout, const ClusterObservation* cluster, i
     way.loss = "no loss";
     return way;
   }
-  std::string because;
-  const bool full = BacksUpAllAtOnce(rollout);
-  for (const int next : full ? std::vector<int>{2, 3} : std::vector<int>{1, 3}) {
-    way = OfTier(rollout, cluster, next);
-    if (way.tier != kNoTier) break;
-    if (because.empty() || rollout.plan->mixed_versions) because = way.because;
-  }
-  if (way.tier != kNoTier || because.empty() || rollout.plan->backup == Backup::kColdCopies)
-    way.because = because;
+  WayBack first = OfTier(rollout, cluster, BacksUpAllAtOnce(rollout) ? 2 : 1);
+  if (first.tier != kNoTier) return first;
+  way = Fresh(rollout);
+  // If no method is left, the reason is that of the backup which the plan provided for.
+  if (way.tier != kNoTier || rollout.plan->backup == Backup::kColdCopies)
+    way.because = first.because;
   return way;
 }
 
