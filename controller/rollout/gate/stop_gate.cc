@@ -25,6 +25,7 @@
 #include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/rolling/new_shards.h"
+#include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
 namespace {
@@ -130,8 +131,10 @@ RuleVerdict HostsAreFree(const StopGate& gate) {
   return verdict::Pass{};
 }
 
+// An agent may have connected while the cluster was being observed.
 RuleVerdict ImagesArePulled(const StopGate& gate) {
-  if (gate.first_pass && AwaitsImage(gate.e, gate.batch)) return verdict::Retry{};
+  if (gate.first_pass && (AwaitsImage(gate.e, gate.batch) || AwaitsTrial(gate.e, gate.batch)))
+    return verdict::Retry{};
   return verdict::Pass{};
 }
 

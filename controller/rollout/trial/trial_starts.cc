@@ -52,6 +52,11 @@ Flow AdvanceTrial(Engine& e, int i) {
   return Flow::kWait;
 }
 
+// It comes first, without a trial of the others.
+bool HasStoppedNode(const Engine& e, const std::vector<int>& batch) {
+  return std::ranges::any_of(batch, [&e](int i) { return e.member(i).node.stopped(); });
+}
+
 // Nodes with the same result share a line.
 std::vector<std::string> DescribeTrials(const Engine& e, Verdict verdict) {
   std::map<std::string, std::vector<std::string>> nodes;
@@ -141,13 +146,19 @@ Flow AdvanceTrials(Engine& e) {
   return waits ? Flow::kWait : Flow::kProceed;
 }
 
+bool AwaitsTrial(const Engine& e, const std::vector<int>& batch) {
+  return !HasStoppedNode(e, batch) && !e.plan().request.Waives(kTrialCheck) &&
+         std::ranges::any_of(
+             batch, [&e](int i) { return NeedsTrial(e, i) && !e.Lost(e.planned(i).host); });
+}
+
 Flow AdvanceTrialsOfBatch(Engine& e, const std::vector<int>& batch) {
-  // Nodes that are down come first.
-  if (std::ranges::any_of(batch, [&e](int i) { return e.member(i).node.stopped(); }))
-    return Flow::kProceed;
-  bool waits = false;
-  for (const int i : batch) waits = AdvanceTrial(e, i) == Flow::kWait || waits;
-  return waits ? Flow::kWait : ApplyTrialResults(e);
+  if (HasStoppedNode(e, batch)) return Flow::kProceed;
+  if (!AwaitsTrial(e, batch)) return ApplyTrialResults(e);
+  for (const int i : batch) {
+    if (!e.Lost(e.planned(i).host)) std::ignore = AdvanceTrial(e, i);
+  }
+  return Flow::kWait;
 }
 
 void OnTrialEnded(Engine& e, int i, const OperationEnd& end) {

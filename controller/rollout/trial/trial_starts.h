@@ -12,6 +12,8 @@ namespace drover::rollout {
 void StartTrials(Engine& e);
 // The same, and waits while one is running.
 Flow AdvanceTrials(Engine& e);
+// A host that is not connected does not count: the gate waits for it, and has a time limit.
+bool AwaitsTrial(const Engine& e, const std::vector<int>& batch);
 // For the current batch, whose definitions may have changed in a pause.
 Flow AdvanceTrialsOfBatch(Engine& e, const std::vector<int>& batch);
 void OnTrialEnded(Engine& e, int i, const OperationEnd& end);
