@@ -315,6 +315,8 @@ void Owner::FollowAdvice() {
         return (one != next || may_repeat) && AsksForAdvice(one);
       });
       advice = {"drover status"};
+      // Such an ending offers its revert, which is no advice for a fault that comes later.
+      if (last_result.exit == 0 && next.starts_with("drover rollback")) printed.clear();
       drover.Pass(kCrashTime);
     }
     advice.insert(advice.begin(), printed.begin(), printed.end());
