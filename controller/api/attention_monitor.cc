@@ -205,6 +205,9 @@ void AttentionMonitor::Advise(attention::Cluster* cluster) {
     condition.newest_of_mixed_versions = attention::NewestOfMixedVersions(*sample);
   }
   cluster->next_steps = spec.service ? recorded.steps : NextSteps(spec, recorded, condition);
+  // No rollout is going to end this downtime.
+  if (!spec.service && ChooseAdvice(recorded.progress, condition) == rollout::Advised::kRepair)
+    cluster->downtime_planned = false;
 }
 
 void AttentionMonitor::KeepCampaign(const campaign::Campaign& campaign) {

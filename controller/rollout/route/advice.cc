@@ -15,8 +15,9 @@ LastWork FindLastWork(const UpgradeHistory& history) {
   if (newest.phase == Phase::kPaused) return {kPaused, &newest};
   if (newest.phase == Phase::kRestoring)
     return {CanAsk(newest, Request::kHandOver).ok() ? kRunning : kStartingNodes, &newest};
+  const bool has_downtime = plan.StopsAll() || !plan.downtime_of.empty();
   if (!HasEnded(newest.phase))
-    return {plan.StopsAll() || !plan.downtime_of.empty() ? kStartingNodes : kRunning, &newest};
+    return {has_downtime && newest.phase != Phase::kFinishing ? kStartingNodes : kRunning, &newest};
   if (const auto restore = history.FindUnfinishedRestore(); restore && plan.undo)
     return {kPaused, history.Find(restore->rollback)};
   if (HasStoppedShort(newest)) return {plan.ChangesVersion() ? kStoppedUpgrade : kStopped, &newest};
