@@ -78,6 +78,17 @@ bool HasCrashedSinceUpgrade(const Cluster& cluster, const AilingNode& node) {
          cluster.rollouts.front().state() == pb::ROLLOUT_STATE_SUCCEEDED;
 }
 
+// A line, if the node has failed again after Docker or a repair had started it.
+std::string OfferAnotherImage(const Cluster& cluster, const AilingNode& node) {
+  if (cluster.rollouts.empty() || !cluster.rollouts.front().has_ended_at()) return "";
+  const pb::Rollout& last = cluster.rollouts.front();
+  const bool was_repaired = last.repair() && last.state() == pb::ROLLOUT_STATE_SUCCEEDED &&
+                            ProgressOf(cluster, node) != nullptr;
+  return node.health.restarts() > 1 || was_repaired
+             ? "\nIf its image is at fault: " + rollout::RestartCommand(cluster.spec, "IMAGE")
+             : "";
+}
+
 ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const AilingNode& node) {
   const std::string& name = cluster.spec.name;
   const std::string who = name + ": " + NodeLabel(cluster, node) + " ";
@@ -95,11 +106,9 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
     text.command = printed::Diagnose(name);
     text.purpose = pb::ACTION_PURPOSE_DIAGNOSE;
   }
-  if (!WasRestartedAfterCrash(node) || cluster.rollouts.empty()) return text;
-  const pb::Rollout& last = cluster.rollouts.front();
-  if (node.health.restarts() > 1 && last.has_ended_at())
-    text.reason += "\nIf its image is at fault: " + rollout::RestartCommand(cluster.spec, "IMAGE");
+  if (WasRestartedAfterCrash(node)) text.reason += OfferAnotherImage(cluster, node);
   if (!HasCrashedSinceUpgrade(cluster, node)) return text;
+  const pb::Rollout& last = cluster.rollouts.front();
   const uint32_t crashes = node.health.restarts();
   text.summary = who + "has crashed " + Times(std::max(crashes, 1U)) + " since the upgrade to " +
                  last.to_version();
@@ -152,6 +161,7 @@ std::string DescribeVerdicts(const Cluster& cluster, const Sample& sample) {
         causes.insert(node.health.root_cause()).second && !HasOwnItem(cluster, node);
     text += "\n" + NodeLabel(cluster, node) + " " +
             (is_new ? node.health.text() : WithoutRootCause(node.health));
+    if (is_new && Is(node, health::State::kFailed)) text += OfferAnotherImage(cluster, node);
   }
   if (count > kMostNodesInReason)
     text += "\nand " + std::to_string(count - kMostNodesInReason) + " more";
