@@ -83,10 +83,10 @@ MountList WithMount(const YAML::Node& service, const WantedMount& mount) {
   return items;
 }
 
-void SetMounts(YamlText& yaml, const std::string& name, const MountList& items) {
-  const YAML::Node services = Direct(yaml.Root(), "services");
+// `services` is from the present text.
+void SetMounts(YamlText& yaml, const YAML::Node& services, const std::string& name,
+               const MountList& items) {
   const YAML::Node service = Direct(services, name);
-  if (MountsIn(service) == items) return;
   const bool is_alias = std::any_of(services.begin(), services.end(), [&](const auto& one) {
     return one.first.Scalar() == name && service.Mark().pos < one.first.Mark().pos;
   });
@@ -183,10 +183,14 @@ StatusOr<std::string> WithMounts(const std::string& text, const std::vector<Want
       wanted[{"volumes", mount.key}] = DeclareVolume(yaml, mount);
     }
     // An anchor precedes its aliases, so an edit affects only later services.
+    YAML::Node services = Direct(yaml.Root(), "services");
     for (const auto& service : Direct(root, "services")) {
       const std::string& name = service.first.Scalar();
-      if (name != "<<")
-        SetMounts(yaml, name, Split(wanted.at({"services", name, "volumes"}), '\n'));
+      if (name == "<<") continue;
+      const MountList items = Split(wanted.at({"services", name, "volumes"}), '\n');
+      if (MountsIn(Direct(services, name)) == items) continue;
+      SetMounts(yaml, services, name, items);
+      services.reset(Direct(yaml.Root(), "services"));
     }
     if (MeaningOf(yaml.Root()) == wanted) return yaml.text();
     return FailedPrecondition("the edit would change something else");
