@@ -116,6 +116,8 @@ std::vector<YamlText::Span> YamlText::Items(size_t begin) const {
 
 YamlText::Value YamlText::Find(const Path& path) const {
   Value value{Root()};
+  // An empty document has no position.
+  if (!value.node.IsMap()) throw std::out_of_range("the document is no mapping");
   value.begin = OffsetOf(value.node);
   for (const std::string& key : path) {
     const YAML::Node map = value.node;
