@@ -49,10 +49,6 @@ void DropServicesThatRun(fleet::FleetAdmin& fleet, pb::Rollout* rollout) {
   problems.erase(std::remove_if(problems.begin(), problems.end(), runs), problems.end());
 }
 
-bool IsRunningRollout(const rollout::Rollout& rollout) {
-  return !HasEnded(rollout.phase) && rollout.phase != rollout::Phase::kPaused;
-}
-
 Status ReadRejectedPatch(store::RolloutStore& store, const std::string& name,
                          attention::Cluster* cluster) {
   DROVER_ASSIGN_OR_RETURN(const auto rejected, driver::FindRejected(store, name));
@@ -167,7 +163,9 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
       rollouts.push_back(std::move(older));
     }
   }
-  if (!rollouts.empty() && !IsRunningRollout(rollouts.front())) {
+  const bool is_at_rest = !rollouts.empty() && (HasEnded(rollouts.front().phase) ||
+                                                rollouts.front().phase == rollout::Phase::kPaused);
+  if (is_at_rest) {
     DROVER_RETURN_IF_ERROR(ReadRejectedPatch(*parts_.rollouts, name, cluster));
     DROVER_ASSIGN_OR_RETURN(cluster->unfinished_restore,
                             driver::FindUnfinishedRestore(*parts_.rollouts, name));
@@ -176,10 +174,9 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
   }
   cluster->rollouts.clear();
   cluster->lost_hosts.clear();
-  DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory history,
-                          rollouts.empty() || IsRunningRollout(rollouts.front())
-                              ? rollout::UpgradeHistory(rollouts)
-                              : driver::LoadHistory(*parts_.rollouts, name));
+  DROVER_ASSIGN_OR_RETURN(
+      const rollout::UpgradeHistory history,
+      is_at_rest ? driver::LoadHistory(*parts_.rollouts, name) : rollout::UpgradeHistory(rollouts));
   recorded_steps_[name] = FindRecordedSteps(history, /*is_ending=*/false);
   for (rollout::Rollout& rollout : rollouts) {
     pb::Rollout view;
@@ -205,9 +202,8 @@ void AttentionMonitor::Advise(attention::Cluster* cluster) {
     condition.newest_of_mixed_versions = attention::NewestOfMixedVersions(*sample);
   }
   cluster->next_steps = spec.service ? recorded.steps : NextSteps(spec, recorded, condition);
-  // No rollout is going to end this downtime.
-  if (!spec.service && ChooseAdvice(recorded.progress, condition) == rollout::Advised::kRepair)
-    cluster->downtime_planned = false;
+  cluster->needs_repair =
+      !spec.service && ChooseAdvice(recorded.progress, condition) == rollout::Advised::kRepair;
 }
 
 void AttentionMonitor::KeepCampaign(const campaign::Campaign& campaign) {
@@ -247,9 +243,8 @@ Status AttentionMonitor::ReadChanges() {
   loaded_ = false;  // if a read fails, the next call reads everything
   DROVER_RETURN_IF_ERROR(ReadClusters());
   for (auto& [name, cluster] : state_.clusters) {
-    if (changes.clusters.contains(name) || HasRunningRollout(cluster)) {
+    if (changes.clusters.contains(name) || HasRunningRollout(cluster))
       DROVER_RETURN_IF_ERROR(ReadRollouts(name, &cluster));
-    }
   }
   for (const auto& [id, campaign] : state_.campaigns) {
     // Its rows show the state of their rollouts.

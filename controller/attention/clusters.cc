@@ -48,7 +48,7 @@ bool IsExplainedByRollout(const Cluster& cluster, const Sample& sample) {
   if (cluster.rollouts.empty()) return false;
   const pb::Rollout& rollout = cluster.rollouts.front();
   if (sample.fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS) return !rollout.has_ended_at();
-  if (!sample.during_rollout) return false;
+  if (!sample.during_rollout || cluster.needs_repair) return false;
   if (cluster.downtime_planned && !DowntimeIsOverdue(cluster, sample.at)) return true;
   // A service is red as soon as one container is down.
   const bool lacks_nodes =

@@ -70,6 +70,7 @@ struct Cluster {
   std::optional<rollout::UnfinishedRestore> unfinished_restore;
   bool is_request_refused = false;  // the newest rollout waits to send it again
   bool holds_writes = false;      // the newest rollout has yet to let clients create indexes again
+  bool needs_repair = false;      // a node is down, and no rollout is going to start it
   bool downtime_planned = false;  // by the newest rollout
   Millis expected_downtime{};     // by its plan
   std::optional<std::string> newest_patch;  // as in pb::Cluster

@@ -15,6 +15,13 @@ LastWork FindLastWork(const UpgradeHistory& history) {
   if (newest.phase == Phase::kPaused) return {kPaused, &newest};
   if (newest.phase == Phase::kRestoring)
     return {CanAsk(newest, Request::kHandOver).ok() ? kRunning : kStartingNodes, &newest};
+  const auto is_changing = [](const MemberState& node) {
+    return node.node.stopped() || node.step == MemberStep::kFailed ||
+           (node.step >= MemberStep::kStop && node.step <= MemberStep::kJoined);
+  };
+  if (newest.phase == Phase::kRolling && !plan.StopsAll() && !plan.request.repair &&
+      !plan.request.drain && std::ranges::none_of(newest.members, is_changing))
+    return {kBetweenStops, &newest};
   const bool has_downtime = plan.StopsAll() || !plan.downtime_of.empty();
   if (!HasEnded(newest.phase))
     return {has_downtime && newest.phase != Phase::kFinishing ? kStartingNodes : kRunning, &newest};
@@ -51,9 +58,11 @@ Advised ChooseAdvice(Progress progress, const ClusterCondition& condition) {
   using enum Progress;
   if (condition.is_cut_off) return Advised::kAccess;
   if (!condition.lost_host.empty()) return Advised::kHost;
-  if (progress == kRunning && condition.is_search_down && condition.has_node_down)
+  if ((progress == kBetweenStops || (progress == kRunning && condition.is_search_down)) &&
+      condition.has_node_down)
     return Advised::kRepair;
-  if (progress == kRunning || progress == kStartingNodes) return Advised::kLastWork;
+  if (progress == kRunning || progress == kBetweenStops || progress == kStartingNodes)
+    return Advised::kLastWork;
   if (condition.has_node_starting && !condition.has_node_down) return Advised::kWait;
   const bool is_upgraded = progress == kUpgraded || progress == kStoppedUpgrade;
   if (progress == kPaused || (is_upgraded && condition.has_crashed)) return Advised::kLastWork;

@@ -16,7 +16,8 @@ enum class Progress : uint8_t {
   kNothing,
   kStartingNodes,  // a rollout runs, and may have all nodes down meanwhile
   kRunning,
-  kPaused,  // or a rollback has ended without its data
+  kBetweenStops,  // a rolling one runs, and has no node down itself
+  kPaused,        // or a rollback has ended without its data
   kStopped,
   kStoppedUpgrade,
   kUpgraded

@@ -86,7 +86,7 @@ class Router {
 
   [[nodiscard]] Route Repair() const {
     if (IsWorking()) {
-      const bool is_needed = !s_.answers && !StoppedByOthers().empty();
+      const bool is_needed = !StoppedByOthers().empty();
       return IsSame() || is_needed ? AwaitOpenRollout() : Decide(DescribeWaitOf(*open_), OpenId());
     }
     if (const auto gone = HostsGone()) return *gone;
