@@ -74,6 +74,8 @@ StatusOr<local::ClusterFile> StoreAdminCertificate(Session& session, const local
   DROVER_ASSIGN_OR_RETURN(const std::string certificate,
                           ReadPem(args.certificate, "CERTIFICATE", "a certificate"));
   DROVER_ASSIGN_OR_RETURN(const std::string key, ReadPem(key_path, "PRIVATE KEY", "a private key"));
+  if (crypto::ReadCertificate(certificate).ok() && !crypto::CertificateFitsKey(certificate, key))
+    return InvalidArgument(key_path + " does not have the key of " + args.certificate);
   // The controller of single-host mode can read the files where they are.
   const auto store = [&](const std::string& path, const char* suffix,
                          const std::string& text) -> StatusOr<std::string> {
