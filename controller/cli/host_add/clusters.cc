@@ -270,22 +270,29 @@ class ClusterRegistrar {
     return local::Hints(session_.env()).Rewrite("drover host add --cluster ") + ShellWord(cluster);
   }
 
+  // Empty if none is known.
+  std::string FaultOfStoredCertificate(const ClusterFile& known) {
+    if (const auto access = TryAccess(session_, known);
+        access.ok() && access->has_is_admin() && !access->is_admin())
+      return "is not in plugins.security.authcz.admin_dn of the nodes";
+    const std::optional<v1::Cluster> now = FetchClusterNow(session_, known.name);
+    return now && now->has_client_certificate_expires_at() ? "expires soon" : "";
+  }
+
   Status UpdateAdminCertificate(ClusterResult& result) {
     const ClusterFile known = Registered(result.name);
     if (result.stored_certificate || (known.username.empty() && known.client_certificate.empty()))
       return OkStatus();
     const bool lacks_one = known.client_certificate.empty();
-    const bool expires_soon = !lacks_one && FetchClusterNow(session_, known.name)
-                                                .value_or(v1::Cluster())
-                                                .has_client_certificate_expires_at();
-    if (expires_soon)
-      session_.Say("The stored certificate of " + known.name + " expires soon.", Tone::kWarn);
+    const std::string fault = lacks_one ? "" : FaultOfStoredCertificate(known);
+    if (!fault.empty())
+      session_.Say("The stored certificate of " + known.name + " " + fault + ".", Tone::kWarn);
     DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
                             WithAdminCertificate(session_, known, options_.admin,
-                                                 (lacks_one || expires_soon) && !options_.yes));
+                                                 (lacks_one || !fault.empty()) && !options_.yes));
     result.stored_certificate = file.text != known.text;
     if (result.stored_certificate) return Apply(file, result);
-    if (expires_soon)
+    if (!fault.empty())
       result.notes.push_back("to replace its admin certificate: " + UpdateCommand(result.name) +
                              " --admin-certificate FILE --admin-key FILE");
     if (lacks_one)

@@ -253,7 +253,8 @@ Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot,
                       std::vector<std::string>* rolled_over) {
   if (api.IsAdmin() == false && std::ranges::any_of(snapshot.indices, rollout::NeedsAdmin)) {
     return FailedPrecondition(
-        "tls.client_certificate is not an admin certificate, which the security index needs");
+        "tls.client_certificate is not an admin certificate, which the security index needs; "
+        "give the rollback another one with --admin-certificate FILE --admin-key FILE");
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::RestoreTrial trial, TryRestore(api, snapshot));
   if (!trial.denied.empty()) return PermissionDenied(trial.denied);
