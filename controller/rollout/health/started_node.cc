@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include "common/base/words.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/node/failing.h"
 
 namespace drover::rollout {
@@ -92,6 +93,10 @@ health::Facts FactsOfStarted(const Engine& e, int i, const NodeObservation& seen
   if (endpoint != nullptr && !watch.endpoint_was_down &&
       endpoint->fault != AccessFault::kAgentUnreachable)
     facts.endpoint_error = endpoint->error;
+  // The cause can be the node's new settings, or Drover's own password.
+  if (!facts.endpoint_error.empty() && endpoint->fault == AccessFault::kLogin &&
+      !IsOnLocalHost(e.plan().spec))
+    facts.endpoint_error += "; " + HowToRenewAccess(e.plan().spec);
   facts.changes = UnacceptedChanges(e, i, *node, seen);
   return facts;
 }

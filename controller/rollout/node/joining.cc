@@ -69,7 +69,8 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
   std::string& error = e.member(i).join_error;
   const bool is_refused =
       std::ranges::count(seen.endpoints, AccessFault::kLogin, &EndpointView::fault) > 0;
-  error = is_refused || (!e.member(i).booting && e.now() - e.ProgressSince(i) > kUsualBoot)
+  const bool is_cut_off = std::ranges::any_of(seen.endpoints, IsCutOff, &EndpointView::fault);
+  error = is_cut_off || (!e.member(i).booting && e.now() - e.ProgressSince(i) > kUsualBoot)
               ? seen.error
               : "";
   // There may have been no trial.
