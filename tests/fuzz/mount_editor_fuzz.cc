@@ -15,6 +15,10 @@ bool EqualExceptVolumes(const YAML::Node& before, const YAML::Node& after, int d
   if (before.IsScalar()) return after.IsScalar() && before.Scalar() == after.Scalar();
   if (before.IsSequence() && (!after.IsSequence() || before.size() != after.size())) return false;
   if (before.IsMap() && !after.IsMap()) return false;
+  // An alias gets its mount as {<<: *alias, volumes: […]}.
+  if (before.IsMap() && after.size() == 2 && after["<<"] && after["volumes"] &&
+      EqualExceptVolumes(before, after["<<"], depth - 1))
+    return true;
   size_t position = 0;
   for (const auto& entry : before) {
     if (before.IsSequence()) {
