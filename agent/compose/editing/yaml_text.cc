@@ -149,6 +149,8 @@ void YamlText::ReplaceScalar(const Value& value, const std::string& by) {
 
 void YamlText::AddEntry(const Path& path, const NewEntry& entry) {
   const Value value = Find(path);
+  if (value.node.IsSequence() || !value.node.Scalar().empty())
+    throw std::out_of_range("the value is no mapping");
   const std::string flow = entry.key + ": " + entry.flow;
   if (text_[value.begin] == '{') return AppendInFlow(value.begin, flow);
   if (text_[value.begin] == '*') {
