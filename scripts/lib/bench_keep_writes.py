@@ -63,7 +63,10 @@ def measure(count: int, log: TextIO) -> tuple[list[Row], float]:
     copy = finish(start("rollback", "--keep-writes", "--yes"), log)
     memory = controller_megabytes()
     began = time.monotonic()
-    answer = client.call("POST", "/_reindex?refresh", {"source": {"index": "logs"}, "dest": {"index": "reindexed"}}, timeout=1800)
+    # A direct answer has more headers than Python's client accepts.
+    order = {"source": {"index": "logs"}, "dest": {"index": "reindexed"}}
+    task = client.call("POST", "/_reindex?refresh&wait_for_completion=false", order)["task"]
+    answer = client.call("GET", f"/_tasks/{task}?wait_for_completion=true&timeout=30m", timeout=1800)["response"]
     reindex = time.monotonic() - began
     local.remove(HOST)
     if answer["created"] != count:
