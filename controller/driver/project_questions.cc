@@ -84,12 +84,13 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   const auto lowest = options.version ? options.version : rollout::LowestVersion(cluster);
   question->verbs = VerbsFor(options.request, lowest, service);
 
-  if (options.preflight) question->compared_services.push_back(member.service);
+  const bool compares = options.ComparesNode(member.host, member.project, member.service);
+  if (compares) question->compared_services.push_back(member.service);
   const bool backs_up =
       options.request.kind == rollout::Kind::kUpgrade ||
       (options.request.kind == rollout::Kind::kRestart &&
        (options.request.HasTarget() || options.request.strategy == rollout::Strategy::kFull));
-  if (options.request.repair || (options.preflight && backs_up))
+  if (options.request.repair || (compares && backs_up))
     question->backed_up_services.push_back(member.service);
   if (options.request.repair) {
     question->processes = options.preflight;  // for whether its image is still on the host

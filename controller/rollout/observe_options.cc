@@ -7,6 +7,11 @@
 
 namespace drover::rollout {
 
+bool ObserveOptions::ComparesNode(const std::string& host, const std::string& project,
+                                  const std::string& service) const {
+  return preflight && std::ranges::count(finished, MemberSpec{host, project, service, ""}) == 0;
+}
+
 ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout) {
   const Plan& plan = *rollout.plan;
   ObserveOptions options{.hosts = observe.with_hosts,
@@ -24,7 +29,14 @@ ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout) {
   options.preflight = rollout.phase == Phase::kChecking;
   if (options.preflight && !plan.undo) options.inspection = options.images = true;
   // A gate asks for images only to compare the containers again (gate/recheck.h).
-  if (rollout.phase == Phase::kRolling) options.preflight = observe.with_images;
+  if (rollout.phase == Phase::kRolling && observe.with_images) {
+    options.preflight = true;
+    for (size_t i = 0; i < plan.members.size(); ++i) {
+      const PlannedMember& node = plan.members[i];
+      if (rollout.members[i].step == MemberStep::kDone)
+        options.finished.push_back({node.host, node.project, node.service, ""});
+    }
+  }
   if (rollout.phase != Phase::kRolling && !plan.undo && options.images) {
     options.version = ParseVersion(plan.from_version);
   }

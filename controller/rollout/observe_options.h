@@ -44,6 +44,11 @@ struct ObserveOptions {
   std::string home = {};       // with `version`: the nodes' path.home
   std::string backup = {};     // with `returning`: the name of the data that they get back
   bool data_versions = false;  // with `hosts`: ServiceView::node
+  // Nodes that will not be recreated again, so `preflight` leaves them out.
+  std::vector<MemberSpec> finished = {};
+
+  bool ComparesNode(const std::string& host, const std::string& project,
+                    const std::string& service) const;
 };
 
 ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout);

@@ -112,7 +112,7 @@ rollout::World SimReach::Fetch(const rollout::ObserveOptions& options, const std
   if (!options.hosts) world.projects.clear();
   for (auto& [key, project] : world.projects) {
     for (rollout::ServiceView& service : project.services) {
-      if (!options.preflight) service.comparison.reset();
+      if (!options.ComparesNode(key.first, key.second, service.name)) service.comparison.reset();
     }
     for (rollout::ImageView& image : project.images) {
       if (!options.images) image.paths.clear();

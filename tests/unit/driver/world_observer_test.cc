@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/driver/project_questions.h"
 #include "tests/unit/driver/silent_hosts.h"
 #include "tests/unit/opensearch/unused_cluster_api.h"
 #include "tests/unit/rollout/shared_world.h"
@@ -95,6 +96,33 @@ TEST_F(WorldObserverTest, AsksWhatTheEditAndTheNewImageWouldBring) {
   EXPECT_THAT(question.wanted_images, ElementsAre(Pair("opensearch", wanted)));
   EXPECT_THAT(question.image_paths, Contains("/usr/share/opensearch/lib/opensearch-2.19.1.jar"));
   EXPECT_THAT(question.variable_names, ElementsAre("OPENSEARCH_INITIAL_ADMIN_PASSWORD"));
+}
+
+TEST_F(WorldObserverTest, AGateDoesNotCompareTheNodesThatAreDone) {
+  const rollout::World world = HealthyWorld();
+  rollout::Plan plan;
+  rollout::Rollout rollout;
+  for (const rollout::MemberSpec& node : HealthySpec().members) {
+    rollout::PlannedMember& planned = plan.members.emplace_back();
+    planned.host = node.host;
+    planned.project = node.project;
+    planned.service = node.service;
+    rollout.members.emplace_back();
+  }
+  plan.request = UpgradeRequest();
+  rollout.plan = std::make_shared<rollout::Plan>(plan);
+  rollout.phase = rollout::Phase::kRolling;
+  rollout.members.front().step = rollout::MemberStep::kDone;
+  rollout::ObserveWorld gate = rollout::ObserveWorld::ForGate();
+  gate.with_hosts = gate.with_images = true;
+
+  AskedAgents agents(world);
+  rollout::World reported = world;
+  reported.hosts = agents.Hosts();
+  const Questions asked = QuestionsFor(HealthySpec(), OptionsFor(gate, rollout), reported);
+  EXPECT_THAT(asked.at({"h1", "search"}).compared_services, IsEmpty());
+  EXPECT_THAT(asked.at({"h2", "search"}).compared_services, ElementsAre("opensearch"));
+  EXPECT_THAT(asked.at({"h3", "search"}).compared_services, ElementsAre("opensearch"));
 }
 
 TEST_F(WorldObserverTest, Issue32RepositoriesReachAPlanWithoutSecrets) {
