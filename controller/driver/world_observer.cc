@@ -110,6 +110,13 @@ bool NeedsComparison(const rollout::ClusterSpec& spec, const ObserveOptions& opt
                             rollout::Verdict::kBlock, &rollout::CheckResult::verdict) > 0;
 }
 
+// Checks and advice add how to renew the access, so the error must not have that already.
+void RecordFailure(const Status& status, rollout::World* world) {
+  world->cluster_fault = rollout::FaultOf(status);
+  world->cluster_error =
+      rollout::IsCutOff(world->cluster_fault) ? rollout::CauseOf(status) : Message(status);
+}
+
 // Without a cluster manager, each request would wait for its timeout.
 bool MostNodesRun(const rollout::ClusterSpec& spec, const rollout::World& world) {
   const auto running = std::ranges::count_if(spec.members, [&world](const auto& member) {
@@ -267,8 +274,7 @@ std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
   const StatusOr<std::shared_ptr<opensearch::ClusterApi>> client =
       clusters_.Get(spec, options.identity);
   if (!client.ok()) {
-    world->cluster_error = Message(client.status());
-    world->cluster_fault = rollout::FaultOf(client.status());
+    RecordFailure(client.status(), world);
     return nullptr;
   }
   opensearch::ClusterApi& api = **client;
@@ -280,8 +286,7 @@ std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
   if (cluster.ok()) {
     world->cluster = std::move(*cluster);
   } else {
-    world->cluster_error = Message(cluster.status());
-    world->cluster_fault = rollout::FaultOf(cluster.status());
+    RecordFailure(cluster.status(), world);
   }
   // Not in the many observations of a rollout, which often lack a node.
   const bool may_reject = world->cluster_fault == rollout::AccessFault::kOverloaded ||
@@ -380,8 +385,7 @@ rollout::World WorldObserver::ObserveNodes(const rollout::ClusterSpec& spec) {
     world.cluster.nodes = std::move(*nodes);
     world.cluster.rejections = (*api)->Rejections().value_or(std::map<std::string, std::string>());
   } else {
-    world.cluster_error = Message(nodes.status());
-    world.cluster_fault = rollout::FaultOf(nodes.status());
+    RecordFailure(nodes.status(), &world);
   }
   return world;
 }

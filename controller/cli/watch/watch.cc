@@ -30,7 +30,7 @@ class RolloutWatch {
     if (!is_short_) return;
     output_.DescribeEvents([this](const v1::Event& event) {
       Lines lines = steps_.Describe(event, rollout_, session_.OutView());
-      if (event.kind() == "cluster.error") Append(lines, DescribeLostAccess(event.text()));
+      if (event.kind() == "cluster.error") Append(lines, DescribeLostAccess());
       waits_.Remember(lines);
       return lines;
     });
@@ -58,16 +58,15 @@ class RolloutWatch {
 
  private:
   // The rollout waits for the cluster, and only the owner can let it in again. Is said once.
-  Lines DescribeLostAccess(const std::string& error) {
+  Lines DescribeLostAccess() {
     if (has_named_lost_access_ || !session_.OutView().in_fleet) return {};
     const std::optional<v1::Cluster> cluster = FetchClusterNow(session_, rollout_.cluster());
     const Lines cure = RenderLostAccess(cluster.value_or(v1::Cluster()), 4, session_.OutView());
     if (cure.empty()) return {};
     has_named_lost_access_ = true;
     Lines lines;
-    AppendWrapped(lines, error, 4, Tone::kWarn, session_.OutView());
-    // The error of a refused certificate has the command already.
-    if (cluster->access_fault() == v1::ACCESS_FAULT_LOGIN) Append(lines, cure);
+    AppendWrapped(lines, cluster->problem_cause(), 4, Tone::kWarn, session_.OutView());
+    Append(lines, cure);
     return lines;
   }
 

@@ -173,9 +173,8 @@ Situation FindSituation(const UpgradeHistory& history, const ClusterSpec& spec,
   situation.emptied = world.unfinished_restore;
   situation.answers = world.cluster_error.empty();
   if (IsCutOff(world.cluster_fault) && !IsOnLocalHost(spec)) {
-    situation.lost_access = "Drover has no access to " + spec.name + ": " + world.cluster_error;
-    if (world.cluster_fault != AccessFault::kClientCertificate)
-      situation.lost_access += "; " + HowToRenewAccess(spec);
+    situation.lost_access = "Drover has no access to " + spec.name + ": " + world.cluster_error +
+                            "; " + HowToRenewAccess(spec);
   }
   for (const Match& match : MatchMembers(spec, world)) {
     situation.nodes.push_back(DescribeNode(match, spec, world, situation));

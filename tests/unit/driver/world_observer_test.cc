@@ -138,6 +138,19 @@ TEST_F(WorldObserverTest, Issue32RepositoriesReachAPlanWithoutSecrets) {
                                             Pair("url", Not(::testing::HasSubstr("hunter2")))));
 }
 
+TEST_F(WorldObserverTest, ARefusedCertificateIsObservedWithoutItsRemedy) {
+  const rollout::World world = HealthyWorld();
+  AskedAgents agents(world);
+  Clusters clusters([](const rollout::ClusterSpec&) {
+    return rollout::WithCause(rollout::WithFault(Unavailable("refused; renew it"),
+                                                 rollout::AccessFault::kClientCertificate),
+                              "refused");
+  });
+  EXPECT_EQ(
+      WorldObserver(clusters, agents, leftovers_, clock_).Observe(HealthySpec(), {}).cluster_error,
+      "refused");
+}
+
 // Wazuh 4.14 holds 2.19: its tag says nothing of the major version.
 TEST_F(WorldObserverTest, TheNodesSayWhetherCopiesWillBeMade) {
   rollout::World world = HealthyWorld();
