@@ -134,7 +134,9 @@ Status AttentionMonitor::ReadClusters() {
     DROVER_RETURN_IF_ERROR(ReadRollouts(record.name, &cluster));
     state_.clusters[record.name] = std::move(cluster);
   }
-  std::erase_if(state_.clusters, [&](const auto& entry) { return !names.contains(entry.first); });
+  const auto is_removed = [&](const auto& entry) { return !names.contains(entry.first); };
+  std::erase_if(state_.clusters, is_removed);
+  std::erase_if(recorded_steps_, is_removed);
   return OkStatus();
 }
 
