@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "controller/driver/targets.h"
@@ -128,6 +129,19 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
 }
 
 }  // namespace
+
+rollout::ClusterSpec NotAskedYet(const rollout::ClusterSpec& asked, rollout::ClusterSpec whole) {
+  std::set<ProjectKey> projects;
+  for (size_t i = asked.companions.size(); i < whole.companions.size(); ++i) {
+    projects.insert({whole.companions[i].host, whole.companions[i].project});
+  }
+  const auto elsewhere = [&projects](const auto& one) {
+    return !projects.contains({one.host, one.project});
+  };
+  std::erase_if(whole.members, elsewhere);
+  std::erase_if(whole.companions, elsewhere);
+  return whole;
+}
 
 Questions QuestionsFor(const rollout::ClusterSpec& spec, const ObserveOptions& options,
                        const rollout::World& world) {

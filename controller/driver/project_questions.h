@@ -16,6 +16,9 @@ using Questions = std::map<ProjectKey, fleet::ProjectQuestion>;
 Questions QuestionsFor(const rollout::ClusterSpec& spec, const ObserveOptions& options,
                        const rollout::World& world);
 
+// What `whole` has in the projects whose companions `asked` does not name yet.
+rollout::ClusterSpec NotAskedYet(const rollout::ClusterSpec& asked, rollout::ClusterSpec whole);
+
 }  // namespace drover::driver
 
 #endif  // DROVER_CONTROLLER_DRIVER_PROJECT_QUESTIONS_H_

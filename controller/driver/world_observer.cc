@@ -70,20 +70,6 @@ class WorldObserver::ProjectAnswers {
 
 namespace {
 
-// What `whole` has in the projects whose companions `asked` does not name yet.
-rollout::ClusterSpec NotAskedYet(const rollout::ClusterSpec& asked, rollout::ClusterSpec whole) {
-  std::set<ProjectKey> projects;
-  for (size_t i = asked.companions.size(); i < whole.companions.size(); ++i) {
-    projects.insert({whole.companions[i].host, whole.companions[i].project});
-  }
-  const auto elsewhere = [&projects](const auto& one) {
-    return !projects.contains({one.host, one.project});
-  };
-  std::erase_if(whole.members, elsewhere);
-  std::erase_if(whole.companions, elsewhere);
-  return whole;
-}
-
 // The questions name the images of the hosts' last reports, and files that were delivered a moment
 // ago are not in those. Updates the reports; true if they were outdated.
 bool UpdateReports(rollout::World* world) {
