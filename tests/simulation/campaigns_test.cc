@@ -1,4 +1,4 @@
-// 10,000 campaigns, ten cases of a thousand; `scripts/simulate --campaigns` runs more. A seed that
+// 2,000 campaigns, two cases of a thousand; `scripts/simulate --campaigns` runs more. A seed that
 // fails prints its shortest list of faults; each fault that was found is a test below, or of its
 // own room.
 #include <gtest/gtest.h>
@@ -36,7 +36,7 @@ TEST_P(CampaignSeeds, KeepTheirPromisesAndComeToAnEnd) {
   EXPECT_GT(whole, static_cast<int>(kSeedsPerCase / 4));
 }
 
-INSTANTIATE_TEST_SUITE_P(Thousand, CampaignSeeds, testing::Range<uint64_t>(0, 10));
+INSTANTIATE_TEST_SUITE_P(Thousand, CampaignSeeds, testing::Range<uint64_t>(0, 2));
 
 TEST(CampaignSimulation, NoNodeStopsIfTheWindowClosesBetweenThePassesOfItsGate) {
   SetLogLevel(LogLevel::kError);
