@@ -137,9 +137,8 @@ endforeach()
 # A round takes about five minutes on two cores.
 set_tests_properties(lab_scenario_secured-tier-3-ten-times PROPERTIES TIMEOUT 7200)
 
-drover_lab_script(lab_ansible_role lab ../packages/ansible_role_test.py ${PROJECT_BINARY_DIR})
-# packages_quick builds the packages.
-set_tests_properties(lab_ansible_role PROPERTIES DEPENDS packages_quick ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR})
+drover_lab_script(lab_ansible_role lab-all ../packages/ansible_role_test.py ${PROJECT_BINARY_DIR})
+set_tests_properties(lab_ansible_role PROPERTIES FIXTURES_REQUIRED "lab;packages" ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR})
 
 add_library(drover_lab_fixture STATIC lab_fixture.cc fault_fixture.cc roll_fixture.cc way_back_fixture.cc)
 target_link_libraries(drover_lab_fixture PUBLIC drover_process PRIVATE drover_options)
