@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "common/base/files.h"
+#include "common/base/json_depth.h"
 #include "common/base/quoting.h"
 #include "controller/cli/saved_requests.h"
 #include "controller/cli/text_file.h"
@@ -94,11 +95,6 @@ StatusOr<SearchUrl> ParseSearchUrl(std::string method, std::string url) {
   return SplitSearchUrl(url, has_host);
 }
 
-bool NestsDeeperThan(const nlohmann::json& value, int depth) {
-  const auto is_deep = [&](const nlohmann::json& one) { return NestsDeeperThan(one, depth - 1); };
-  return value.is_structured() && (depth == 0 || std::any_of(value.begin(), value.end(), is_deep));
-}
-
 // Without the parts in which OpenSearch itself replaces {{name}}.
 std::string WithoutMustache(nlohmann::json body) {
   for (const char* key : {"source", "inline", "search_pipeline"}) body.erase(key);
@@ -115,10 +111,11 @@ Status CheckSavedBody(const SavedBody& body, const std::string& file) {
     const auto breaks = std::ranges::count(std::string_view(body.text).substr(0, offset), '\n');
     return ErrorAtLine(file, body.line + static_cast<size_t>(breaks), text);
   };
+  if (JsonNestsDeeperThan(body.text, kDeepestBody))
+    return refuse(0, "the JSON is nested too deeply");
   std::string name;
   try {
     const nlohmann::json json = nlohmann::json::parse(body.text);
-    if (NestsDeeperThan(json, kDeepestBody)) return refuse(0, "the JSON is nested too deeply");
     if (!RE2::PartialMatch(body.text, variable) ||
         !RE2::PartialMatch(WithoutMustache(json), variable, &name))
       return OkStatus();

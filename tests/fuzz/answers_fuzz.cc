@@ -3,12 +3,13 @@
 #include <string>
 
 #include "controller/jobs/rehearsal/search_results.h"
+#include "controller/opensearch/parse/json_access.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace drover::fuzz {
 
 void CheckInput(const std::string& input) {
-  const auto all = nlohmann::json::parse(input, nullptr, false);
+  const auto all = opensearch::ParseJson(input);
   if (!all.is_array() || all.size() != 3 || !all[1].is_object()) return;
   const nlohmann::json before = jobs::Summarize(all[0], all[1]);
   const nlohmann::json after = jobs::Summarize(all[0], all[2]);

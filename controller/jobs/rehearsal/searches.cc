@@ -7,6 +7,7 @@
 #include <sstream>
 #include <string_view>
 
+#include "common/base/json_depth.h"
 #include "common/base/words.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -17,6 +18,8 @@ namespace {
 
 // The order of keys can decide what a search means.
 using OrderedJson = nlohmann::ordered_json;
+
+constexpr int kDeepestSearch = 200;  // the comparison walks a body recursively
 
 // Dev Tools accepts spaces and other text in a URL. What is encoded already stays.
 std::string EncodedUrl(const std::string& url) {
@@ -76,18 +79,6 @@ bool FixAllBounds(const std::string& now, OrderedJson& value) {
   return has_changed;
 }
 
-// The comparison walks a body recursively.
-bool IsTooDeep(const std::string& body) {
-  constexpr int kDeepest = 200;
-  bool is_too_deep = false;
-  const auto measure = [&is_too_deep](int depth, OrderedJson::parse_event_t event, OrderedJson&) {
-    is_too_deep = is_too_deep || depth > kDeepest;
-    return event != OrderedJson::parse_event_t::object_end;
-  };
-  std::ignore = OrderedJson::parse(body, measure, false);
-  return is_too_deep;
-}
-
 }  // namespace
 
 StatusOr<Search> SearchAt(const std::string& name, const std::string& path,
@@ -96,7 +87,8 @@ StatusOr<Search> SearchAt(const std::string& name, const std::string& path,
   Search search{.name = name, .target = "", .body = body};
   if (!RE2::FullMatch(EncodedUrl(path), form, &search.target, &search.endpoint, &search.parameters))
     return InvalidArgument(name + " is not a request to _search, _count or _search/template");
-  if (IsTooDeep(body)) return InvalidArgument(name + " is nested too deeply");
+  if (JsonNestsDeeperThan(body, kDeepestSearch))
+    return InvalidArgument(name + " is nested too deeply");
   // These cannot change the content of the answer.
   search.parameters = ParametersOf(search, "request_cache|format|pretty|", false);
   return search;
@@ -151,7 +143,7 @@ std::vector<Search> RecordedSearches(const nlohmann::json& hits) {
     const nlohmann::json source =
         stored.is_string() ? opensearch::ParseJson(stored.get<std::string>()) : stored;
     std::string body = source.is_object() ? opensearch::Dump(source) : "";
-    if (body.size() > kLongestBody || IsTooDeep(body)) body.clear();
+    if (body.size() > kLongestBody || JsonNestsDeeperThan(body, kDeepestSearch)) body.clear();
     searches.push_back({.name = "Query Insights " + opensearch::Text(At(hit, {"_id"})),
                         .target = Joined(indexes, ","),
                         .body = body});

@@ -2,6 +2,8 @@
 
 #include <cstdlib>
 
+#include "common/base/json_depth.h"
+
 namespace drover::opensearch {
 namespace {
 
@@ -28,6 +30,9 @@ std::vector<std::string> Split(const std::string& text) {
 }  // namespace
 
 nlohmann::json ParseJson(const std::string& text) {
+  // Twice what newer nodes accept in a document. Older ones store any depth, and return it.
+  constexpr int kDeepestAnswer = 2000;
+  if (JsonNestsDeeperThan(text, kDeepestAnswer)) return {};
   nlohmann::json value = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
   return value.is_discarded() ? nlohmann::json() : value;
 }

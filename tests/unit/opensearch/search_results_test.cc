@@ -6,6 +6,8 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "controller/opensearch/parse/json_access.h"
+
 namespace drover::jobs {
 namespace {
 
@@ -117,6 +119,19 @@ TEST(SearchResultsTest, AFailureHasItsCauseButNoValueOfADocument) {
   EXPECT_EQ(
       FailureOf(400, {{"error", {{"type", "t"}, {"reason", "r. Preview of field's value: 'x'"}}}}),
       "400 t: r");
+}
+
+TEST(SearchResultsTest, AnAnswerWithAVeryDeepDocumentFails) {
+  const auto answer_with = [](const std::string& source) {
+    return opensearch::ParseJson(R"({"hits": {"hits": [{"_source": {"a": )" + source + "}}]}}");
+  };
+  const auto nested = [](size_t depth) {
+    return std::string(depth, '[') + std::string(depth, ']');
+  };
+  EXPECT_EQ(FirstDifference({}, answer_with(nested(1000)), answer_with(nested(1000))), "");
+  EXPECT_EQ(FailureOf(200, answer_with(nested(1000))), "");
+  EXPECT_EQ(FailureOf(200, answer_with(R"("\")" + nested(100'000) + '"')), "");
+  EXPECT_NE(FailureOf(200, answer_with(nested(100'000))), "");
 }
 
 }  // namespace
