@@ -13,11 +13,13 @@ namespace {
 constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
 // Aliases can form cycles.
 constexpr int kDeepestYaml = 64;
+constexpr int kMostYamlValues = 200'000;
 
 bool IsOneOf(char c, std::string_view set) { return set.find(c) != std::string_view::npos; }
 
-std::string FlowTextAt(const YAML::Node& node, int depth) {
-  if (depth > kDeepestYaml) throw std::out_of_range("nested too deeply");
+// Aliases of aliases make a short file expand without limit, so the values are counted.
+std::string FlowTextAt(const YAML::Node& node, int depth, int* values) {
+  if (depth > kDeepestYaml || ++*values > kMostYamlValues) throw std::out_of_range("too large");
   if (node.IsScalar()) {
     const std::string& text = node.Scalar();
     const bool is_plain = node.Tag() != "!" && !text.empty() &&
@@ -29,9 +31,9 @@ std::string FlowTextAt(const YAML::Node& node, int depth) {
   if (!node.IsMap() && !node.IsSequence()) return "null";
   std::vector<std::string> parts;
   for (const auto& entry : node) {
-    parts.push_back(node.IsMap() ? FlowTextAt(entry.first, depth + 1) + ": " +
-                                       FlowTextAt(entry.second, depth + 1)
-                                 : FlowTextAt(entry, depth + 1));
+    parts.push_back(node.IsMap() ? FlowTextAt(entry.first, depth + 1, values) + ": " +
+                                       FlowTextAt(entry.second, depth + 1, values)
+                                 : FlowTextAt(entry, depth + 1, values));
   }
   return node.IsMap() ? "{" + Joined(parts, ", ") + "}" : "[" + Joined(parts, ", ") + "]";
 }
@@ -40,7 +42,10 @@ size_t OffsetOf(const YAML::Node& node) { return static_cast<size_t>(node.Mark()
 
 }  // namespace
 
-std::string FlowText(const YAML::Node& node) { return FlowTextAt(node, 0); }
+std::string FlowText(const YAML::Node& node) {
+  int values = 0;
+  return FlowTextAt(node, 0, &values);
+}
 
 YamlText::YamlText(std::string text)
     : byte_order_mark_(text.starts_with(kUtf8Mark) ? kUtf8Mark : ""),

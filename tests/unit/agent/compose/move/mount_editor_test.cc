@@ -92,5 +92,14 @@ TEST(MountEditorTest, TheDiffHasOnlyChangedLines) {
               ElementsAre("f:2", "-  b", "+  x", "f:4", "+d"));
 }
 
+TEST(MountEditorTest, RefusesAliasesThatExpandWithoutLimit) {
+  std::string text = "x-0: &a0 x\n";
+  for (int level = 1; level <= 40; ++level) {
+    const std::string name = std::to_string(level), alias = "*a" + std::to_string(level - 1);
+    text += "x-" + name + ": &a" + name + " [" + alias + ", " + alias + "]\n";
+  }
+  EXPECT_FALSE(WithMounts(text + "services:\n  a:\n    image: i\n", {{"a", "/d", "v"}}).ok());
+}
+
 }  // namespace
 }  // namespace drover::agent
