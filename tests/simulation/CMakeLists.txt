@@ -30,13 +30,13 @@ drover_test(drover_simulation_test simulation TIMEOUT 1800
   DEPENDS drover_simulation)
 # Sanitized builds are not optimized, and simulate many times slower.
 set(seeds_per_case 1000)
-set(crash_point_step 1)
+set(sample_step 1)
 if(DROVER_SANITIZER)
   set(seeds_per_case 40)
-  set(crash_point_step 7)
+  set(sample_step 17)
 endif()
 target_compile_definitions(drover_simulation_test PRIVATE DROVER_SEEDS_PER_CASE=${seeds_per_case}
-  DROVER_CRASH_POINT_STEP=${crash_point_step})
+  DROVER_SAMPLE_STEP=${sample_step})
 
 # Each break of mutations.json still fits the code that it breaks.
 add_test(NAME mutations_fit COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/mutate --check)

@@ -63,7 +63,7 @@ void ExpectSameEnd(const Scenario& scenario) {
 
 void EachPoint(FaultKind kind, int points, int host = 0, const Scenario& pattern = Undisturbed()) {
   ASSERT_GT(points, 0);
-  for (int n = 1; n <= points; n += DROVER_CRASH_POINT_STEP) {
+  for (int n = 1; n <= points; n += DROVER_SAMPLE_STEP) {
     Scenario scenario = pattern;
     Fault fault;
     fault.kind = kind;
@@ -166,7 +166,7 @@ void EveryPointSucceeds(const Scenario& scenario) {
       {FaultKind::kAgentDiesBeforeWrite, pattern.agent_writes[1]},
       {FaultKind::kAgentDiesAfterWrite, pattern.agent_writes[1]}};
   for (const auto& [kind, count] : points) {
-    for (int n = 1; n <= count; ++n) {
+    for (int n = 1; n <= count; n += DROVER_SAMPLE_STEP) {
       Scenario crashed = scenario;
       crashed.faults.push_back({kind, {}, n, 1, {}});
       const Outcome outcome = Simulate(crashed);
@@ -209,7 +209,7 @@ TEST(CrashPoints, OfARepair) {
 TEST(CrashPoints, ControllerAndAgentTogether) {
   const Outcome pattern = Simulate(Undisturbed());
   for (int write = 1; write <= pattern.agent_writes[0]; ++write) {
-    for (int commit = 1; commit <= pattern.commits; commit += 2) {
+    for (int commit = 1; commit <= pattern.commits; commit += 2 * DROVER_SAMPLE_STEP) {
       Scenario scenario = Undisturbed();
       scenario.faults = {{FaultKind::kAgentDiesAfterWrite, {}, write, 0, {}},
                          {FaultKind::kControllerDiesAfterCommit, {}, commit, 0, {}}};

@@ -31,7 +31,7 @@ std::vector<Scenario> ExternalModes() {
 void AtEverySecond(Scenario scenario, Fault fault, bool reaches_target) {
   const Outcome undisturbed = Simulate(scenario);
   ASSERT_EQ(undisturbed.violation, "") << Report(scenario);
-  for (int second = 0; second < 50; ++second) {
+  for (int second = 0; second < 50; second += DROVER_SAMPLE_STEP) {
     fault.at = Millis(1'000 * second);
     fault.host = second % 3;
     scenario.faults = {fault};
@@ -67,7 +67,7 @@ TEST(ExternalFiles, AnImageOfTheSameVersionReachesEveryNode) {
 }
 
 TEST(ExternalFiles, KeepThePromisesAmongOtherFaults) {
-  for (uint64_t seed = 1; seed <= 300; ++seed) {
+  for (uint64_t seed = 1; seed <= 300; seed += DROVER_SAMPLE_STEP) {
     Scenario scenario = MakeScenario(seed);
     if (!scenario.external_files && !scenario.same_version) ChooseImageMode(&scenario);
     ASSERT_EQ(Simulate(scenario).violation, "") << Report(scenario);

@@ -7,7 +7,7 @@ namespace drover::simulation {
 namespace {
 
 TEST(SimulatedHooks, KeepThePromisesAmongAllFaults) {
-  for (uint64_t seed = 1; seed <= 300; ++seed) {
+  for (uint64_t seed = 1; seed <= 300; seed += DROVER_SAMPLE_STEP) {
     Scenario scenario = MakeScenario(seed);
     ChooseHooks(&scenario);
     ASSERT_EQ(Simulate(scenario).violation, "") << Report(scenario);
@@ -25,7 +25,7 @@ TEST(SimulatedHooks, ACrashAtAnyPointRepeatsNoRunAndLosesNoUndo) {
         {FaultKind::kControllerDiesAfterCommit, whole.commits},
         {FaultKind::kAgentDiesBeforeWrite, whole.agent_writes[0]},
         {FaultKind::kAgentDiesAfterWrite, whole.agent_writes[0]}}) {
-    for (int n = 1; n <= points; ++n) {
+    for (int n = 1; n <= points; n += DROVER_SAMPLE_STEP) {
       scenario.faults = {{kind, Millis(0), n, 0, Millis(0)}};
       const Outcome outcome = Simulate(scenario);
       ASSERT_EQ(outcome.violation, "") << Report(scenario);

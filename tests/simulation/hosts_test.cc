@@ -74,7 +74,7 @@ TEST_F(HostMaintenance, ADrainSurvivesACrashAtEveryCommit) {
   const HostScenario scenario{.playbooks = {kSharedMachine}};
   const int commits = Passes(scenario).commits;
   ASSERT_GT(commits, 40);
-  for (int i = 2; i < 2 * commits + 2 && !HasFailure(); ++i) {
+  for (int i = 2; i < 2 * commits + 2 && !HasFailure(); i += DROVER_SAMPLE_STEP) {
     EXPECT_EQ(Passes(CrashingAt(scenario, i / 2, i % 2 == 1)).drained, 1) << "crash point " << i;
   }
 }
@@ -83,7 +83,7 @@ TEST_F(HostMaintenance, ARebootSurvivesACrashAtEveryCommit) {
   const HostScenario scenario{.restart_always = true, .action = "reboot", .campaign_machines = 1};
   const int commits = Passes(scenario).commits;
   ASSERT_GT(commits, 40);
-  for (int i = 2; i < 2 * commits + 2 && !HasFailure(); ++i) {
+  for (int i = 2; i < 2 * commits + 2 && !HasFailure(); i += DROVER_SAMPLE_STEP) {
     const HostOutcome outcome = Passes(CrashingAt(scenario, i / 2, i % 2 == 1));
     EXPECT_EQ(outcome.actions, 1) << "crash point " << i << "\n"
                                   << Report(CrashingAt(scenario, i / 2, i % 2 == 1));

@@ -36,7 +36,7 @@ TEST(LateStop, FollowsAFreshSnapshotWhereverTheControllerDies) {
     ASSERT_EQ(undisturbed.phase, rollout::Phase::kSucceeded) << Describe(scenario);
     EXPECT_LT(undisturbed.backup_age, Millis(5'000));
     // The first stop is within these commits.
-    for (int commit = 2; commit <= 60; ++commit) {
+    for (int commit = 2; commit <= 60; commit += DROVER_SAMPLE_STEP) {
       scenario.faults = {
           {.kind = FaultKind::kControllerDiesAfterCommit, .count = commit, .lasts = Millis(2'000)}};
       const Outcome outcome = Simulate(scenario);
@@ -47,7 +47,7 @@ TEST(LateStop, FollowsAFreshSnapshotWhereverTheControllerDies) {
 }
 
 TEST(LateStop, KeepsThePromisesAmongFaultsAroundTheWindowsStart) {
-  for (uint64_t seed = 1; seed <= 200; ++seed) {
+  for (uint64_t seed = 1; seed <= 200; seed += DROVER_SAMPLE_STEP) {
     Scenario scenario = MakeScenario(seed);
     if (scenario.undo > 0) continue;
     if (scenario.restart) scenario.full_stop = false;  // `drover backup` takes no snapshot

@@ -51,7 +51,7 @@ TEST(BadReleaseTest, NeverReachesTheSecondNodeAndCompletesAfterTheFix) {
 }
 
 TEST(Simulation, MembersThatShareAFileKeepThePromises) {
-  for (uint64_t seed = 1; seed <= 500; ++seed) {
+  for (uint64_t seed = 1; seed <= 500; seed += DROVER_SAMPLE_STEP) {
     Scenario scenario = MakeScenario(seed);
     scenario.shared = true;
     scenario.companions = std::min(scenario.companions, 1);

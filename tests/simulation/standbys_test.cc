@@ -112,7 +112,7 @@ TEST(Standbys, WithoutTheGuardAWokenLeaderChangesTheSettingsOfAFinishedRollout) 
 
 // With standbys, the leader would restart.
 TEST(Standbys, NoNodeStopsOnAnObservationFromBeforeAnOutage) {
-  for (int commit = 10; commit <= 45; ++commit) {
+  for (int commit = 10; commit <= 45; commit += DROVER_SAMPLE_STEP) {
     const Scenario scenario = WithOnly({{.kind = LeaseKind::kDatabaseDown,
                                          .trigger = LeaseTrigger::kCommit,
                                          .count = commit,
