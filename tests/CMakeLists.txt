@@ -15,6 +15,12 @@ endif()
 if(NOT DROVER_BROWSER_TESTS)
   list(REMOVE_ITEM plain web)
 endif()
+# Sanitized builds are not optimized, so their long loops over seeds and crash points take a sample.
+set(sample_step 1)
+if(DROVER_SANITIZER)
+  set(sample_step 17)
+endif()
+
 foreach(part ${optimised} ${plain})
   if(part STREQUAL "unit")
     add_compile_options("${DROVER_FAST_COMPILE}")

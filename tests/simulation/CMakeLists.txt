@@ -30,10 +30,8 @@ drover_test(drover_simulation_test simulation TIMEOUT 1800
   DEPENDS drover_simulation)
 # Sanitized builds are not optimized, and simulate many times slower.
 set(seeds_per_case 1000)
-set(sample_step 1)
 if(DROVER_SANITIZER)
   set(seeds_per_case 40)
-  set(sample_step 17)
 endif()
 target_compile_definitions(drover_simulation_test PRIVATE DROVER_SEEDS_PER_CASE=${seeds_per_case}
   DROVER_SAMPLE_STEP=${sample_step})

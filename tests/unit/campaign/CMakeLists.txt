@@ -3,3 +3,4 @@ drover_test(drover_campaign_test unit TIMEOUT 300
   DEPENDS drover_campaign drover_rollout drover_base)
 # It plays thousands of campaigns.
 target_compile_options(drover_campaign_test PRIVATE -O2)
+target_compile_definitions(drover_campaign_test PRIVATE DROVER_SAMPLE_STEP=${sample_step})

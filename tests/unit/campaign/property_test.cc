@@ -19,7 +19,7 @@ CampaignWorld Draw(uint64_t seed, int most) {
 
 TEST(CampaignPropertyTest, KeepsItsLimitsAndEnds) {
   int most = 0;
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= kSeeds; seed += DROVER_SAMPLE_STEP) {
     CampaignWorld world = Draw(seed, 200);
     world.Play();
     ASSERT_THAT(world.wrongs(), IsEmpty()) << "seed " << seed;
@@ -29,7 +29,7 @@ TEST(CampaignPropertyTest, KeepsItsLimitsAndEnds) {
 }
 
 TEST(CampaignPropertyTest, SurvivesCrashes) {
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= kSeeds; seed += DROVER_SAMPLE_STEP) {
     CampaignWorld world = Draw(seed, 200);
     world.crashes = 1 + static_cast<int>(seed % 20);
     world.Play();
@@ -56,7 +56,7 @@ TEST(CampaignPropertyTest, SurvivesACrashAtEachMoment) {
 }
 
 TEST(CampaignPropertyTest, EndsAfterAPauseAndAfterAnAbort) {
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= kSeeds; seed += DROVER_SAMPLE_STEP) {
     for (const Request request : {Request::kPause, Request::kAbort}) {
       CampaignWorld world = Draw(seed, 60);
       world.crashes = static_cast<int>(seed % 10);
