@@ -96,6 +96,8 @@ class FakeController::Reactor final : public grpc::ServerGenericBidiReactor {
       const std::lock_guard lock(controller_.mutex_);
       const auto held = controller_.held_.find(call_);
       if (held != controller_.held_.end()) held->second.erase(this);
+      // gRPC calls this after the other reactions have returned, but TSan cannot see that.
+      const std::lock_guard after_reactions(mutex_);
     }
     delete this;
   }
