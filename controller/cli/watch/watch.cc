@@ -151,7 +151,8 @@ class RolloutWatch {
         session_.OutView().now - ToTime(rollout_.wait().since()) < kLongestCleanup)
       return false;
     const std::optional<v1::Cluster> cluster = FetchClusterNow(session_, rollout_.cluster());
-    return cluster && cluster->verdict().state() == "down";
+    const std::string state = cluster ? cluster->verdict().state() : "";
+    return state == "down" || state == "unknown";
   }
 
   // It ends with the repair that follows the move.
@@ -171,8 +172,10 @@ class RolloutWatch {
     const View view = session_.ErrView();
     const bool awaits_cluster = rollout_.state() == v1::ROLLOUT_STATE_RESTORING;
     if (awaits_cluster) {
-      session_.Say("The cleanup continues when the cluster answers again. To start its nodes: " +
-                       printed::Repair(rollout_.cluster()),
+      const bool is_down = cluster != nullptr && cluster->verdict().state() == "down";
+      session_.Say("The cleanup continues when the cluster answers again. " +
+                       (is_down ? "To start its nodes: " + printed::Repair(rollout_.cluster())
+                                : "For the next step: drover status " + rollout_.cluster()),
                    Tone::kWarn);
     }
     // The command ends with a repair that fails, so the owner needs its next steps.
