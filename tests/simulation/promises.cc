@@ -363,9 +363,9 @@ void Promises::OnCommitted(const rollout::Rollout& rollout) {
   CheckWaits(rollout);
   CheckOrder(rollout);
   if (full_stop_) CheckCopies(rollout);
-  const bool aborts =
-      rollout.phase == Phase::kRestoring && rollout.after_restore == Phase::kAborted;
-  if (aborts && both_work_) torn_apart_ = true;
+  const bool goes_back = rollout.phase == Phase::kRestoring &&
+                         (rollout.after_restore == Phase::kAborted || HasReturned(rollout));
+  if (goes_back && both_work_) torn_apart_ = true;
   if (rollout.phase == Phase::kRestoring && rollout.phase != last_phase_) {
     restoring_since_ = schedule_.now();
   }

@@ -157,7 +157,7 @@ class Promises {
   std::set<std::string> inherited_settings_;
   bool inherited_exclusions_ = false;
   std::set<OperationId> inherited_stops_;
-  // It was aborted at one of two controllers that both work: that one starts the members whose
+  // One of two controllers that both work has aborted or returned: it starts the members whose
   // hosts it sees with the old image, the other one goes on with the rest.
   bool torn_apart_ = false;
   bool images_forbidden_ = false;
