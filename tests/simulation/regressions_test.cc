@@ -388,5 +388,12 @@ TEST(Regression, AnAbortedRollbackNamesAFileThatItCouldNotRead) {
     Abort at=69995)");
 }
 
+TEST(Regression, AnAbortedRevertNamesASharedFileThatItCouldNotRead) {
+  ExpectNoViolation(R"(seed=92500004346 undo=1 revert pause_after_first shared watches
+    ControllerDies at=6030
+    EngineDown host=1 at=38516 lasts=15610
+    Abort at=35820)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

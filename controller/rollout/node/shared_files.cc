@@ -93,14 +93,19 @@ bool IsPlanned(const Engine& e, const std::string& host, const std::string& proj
   return false;
 }
 
-// The services beside a node that was not rolled back, if they could not be read.
+// The services beside a node whose file may name the newer version, if they could not be read. That
+// is a node that a rollback has not finished, or that a revert has begun.
 void AddUnreadNeighbours(const Engine& e, int i, const World& world,
                          std::vector<std::string>* lines) {
   const PlannedMember& member = e.planned(i);
-  if (e.member(i).step == MemberStep::kDone) return;
+  const bool is_revert = e.plan().Reverts();
+  if (e.member(i).step == (is_revert ? MemberStep::kPending : MemberStep::kDone)) return;
+  const auto was_read = [&](const std::string& service) {
+    return world.Service(member.host, member.project, service) != nullptr;
+  };
   for (const std::string& service : member.along) {
     if (IsPlanned(e, member.host, member.project, service) ||
-        world.Service(member.host, member.project, service) != nullptr)
+        (was_read(member.service) && was_read(service)))
       continue;
     PlannedMember neighbour;
     neighbour.name = service;
@@ -108,8 +113,10 @@ void AddUnreadNeighbours(const Engine& e, int i, const World& world,
       const bool beside = other.host == member.host && other.project == member.project;
       if (beside && other.service == service) neighbour.name = other.name;
     }
-    if (IsSaid(*lines, Beginning(neighbour))) continue;
-    lines->push_back(DescribeUnreadFile(neighbour, member.from_image));
+    if (IsSaid(*lines, Beginning(neighbour)) || IsSaid(e.r().outcome, Beginning(neighbour)))
+      continue;
+    lines->push_back(
+        DescribeUnreadFile(neighbour, is_revert ? member.to_image : member.from_image));
   }
 }
 
