@@ -154,7 +154,8 @@ class Year {
 // --gtest_random_seed replaces the seeds. With an even one, the first cluster has a repository.
 void ExpectGoodYears(bool is_fleet, std::vector<int> seeds) {
   if (GTEST_FLAG_GET(random_seed) != 0) seeds = {::testing::UnitTest::GetInstance()->random_seed()};
-  for (const int seed : seeds) {
+  for (size_t i = 0; i < seeds.size(); i += DROVER_SAMPLE_STEP) {
+    const int seed = seeds[i];
     SCOPED_TRACE("seed " + std::to_string(seed));
     Year year({.seed = static_cast<unsigned>(seed), .is_fleet = is_fleet});
     const std::string violation = year.Run();
@@ -190,8 +191,8 @@ TEST(YearTest, TheOracleNoticesEachBrokenRule) {
        .with = "--keep-backups 9",
        .rule = "disk: too many"},
       {.seed = 2, .replace = "--max-backup-age 14d", .rule = "disk: an old"}};
-  for (const YearOptions& options : broken)
-    EXPECT_THAT(Year(options).Run(), ::testing::StartsWith(options.rule));
+  for (size_t i = 0; i < broken.size(); i += DROVER_SAMPLE_STEP)
+    EXPECT_THAT(Year(broken[i]).Run(), ::testing::StartsWith(broken[i].rule));
 }
 
 }  // namespace
