@@ -147,7 +147,7 @@ class RolloutWatch {
   bool AwaitsStoppedCluster() {
     constexpr Millis kLongestCleanup{120'000};
     if (rollout_.state() != v1::ROLLOUT_STATE_RESTORING || !rollout_.has_wait() ||
-        rollout_.wait().has_until() || rollout_.changed_settings().empty() ||
+        rollout_.wait().has_until() ||
         session_.OutView().now - ToTime(rollout_.wait().since()) < kLongestCleanup)
       return false;
     const std::optional<v1::Cluster> cluster = FetchClusterNow(session_, rollout_.cluster());

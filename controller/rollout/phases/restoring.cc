@@ -294,8 +294,9 @@ void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ende
     e.r().attempts = 0;
     return OnSnapshotDeleted(e);
   }
+  // A late start of the snapshot policies undoes nothing.
+  if (!error.empty() && !std::holds_alternative<StartPolicies>(action)) NoteLostAnswer(e);
   // One that was under way when the rollout left: its error is no reason to wait.
-  if (!error.empty()) NoteLostAnswer(e);
   if (std::holds_alternative<StopPolicies>(action)) return;
   if (std::holds_alternative<AddVotingExclusion>(action)) return;
   // Asked for again where it goes on.
