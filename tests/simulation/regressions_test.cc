@@ -395,5 +395,12 @@ TEST(Regression, AnAbortedRevertNamesASharedFileThatItCouldNotRead) {
     Abort at=35820)");
 }
 
+TEST(Regression, TheOperatorStartsANodeWhoseReturnARestoredControllerDoesNotKnow) {
+  ExpectNoViolation(
+      R"(seed=93600000537 members=5 max_unavailable=2 managers=1 companions=1 allocation_was_set
+    NodeEndsAtBoot at=25300
+    RestoredBackup at=25181)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

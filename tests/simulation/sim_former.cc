@@ -38,8 +38,7 @@ bool SimHost::StartFormer(const std::string& id) {
     started_at_ = former_->started_at;
     container_revision_ = former_->revision;
     former_.reset();
-  } else if ((!id.empty() && id != ContainerId()) ||
-             (started_at_ == Time{} && container_ != returned_container_)) {
+  } else if ((!id.empty() && id != ContainerId()) || !CanStart()) {
     return false;
   }
   if (running_) return true;

@@ -392,7 +392,7 @@ void SimHost::Heal() {
 void SimHost::StartByHand() {
   if (fatal_error_) StopByHand();
   if (owner_downgraded_) return UpByHand(opened_by_);
-  if (!up_ || !engine_up_ || running_ || started_at_ == Time{}) return;
+  if (!up_ || !engine_up_ || running_ || !CanStart()) return;
   stopped_by_verb_ = false;
   restarts_ = true;
   restart_count_ = 0;

@@ -225,6 +225,7 @@ class SimHost {
   void CrashAfter(Millis delay, uint64_t life, bool out_of_memory = false);
   health::NodeRun Run() const;
   bool NewContainer() const;
+  bool CanStart() const { return started_at_ != Time{} || container_ == returned_container_; }
   std::string ContentOf(const std::string& image) const;
   // Services that would get an image which they do not run by this edit, and do not go along.
   std::vector<std::string> InTheWay(const std::string& image,
