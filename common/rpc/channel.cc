@@ -40,6 +40,8 @@ grpc::ChannelArguments ClientArguments(bool has_standbys = false) {
   // A channel's connection ends with the channel, and no other channel's identity is on it.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetMaxReceiveMessageSize(kMaxMessageBytes);
+  // An error's text and details arrive as metadata, which gRPC limits to 8 KiB by default.
+  arguments.SetInt(GRPC_ARG_MAX_METADATA_SIZE, kMaxMessageBytes);
   return arguments;
 }
 

@@ -15,16 +15,18 @@ using drover::testing::kHour;
 using drover::testing::TempFolder;
 using drover::testing::TestAuthority;
 
-// Answers with who called.
+// Answers with who called. Refuses a request with a host name, and quotes it.
 class WhoAmI final : public AgentGateway::CallbackService {
  public:
   grpc::ServerUnaryReactor* Enroll(grpc::CallbackServerContext* context,
-                                   const agent::v1::EnrollRequest*,
+                                   const agent::v1::EnrollRequest* request,
                                    agent::v1::EnrollResponse* response) override {
     response->set_host_id(PeerUri(*context->auth_context()));
     response->set_ca_certificate(IsLocalPeer(context->peer()) ? "local" : "remote");
     auto* reactor = context->DefaultReactor();
-    reactor->Finish(grpc::Status::OK);
+    const std::string& name = request->host_name();
+    reactor->Finish(name.empty() ? grpc::Status::OK
+                                 : grpc::Status(grpc::INVALID_ARGUMENT, name, name));
     return reactor;
   }
 };
@@ -136,6 +138,17 @@ TEST_F(ChannelTest, MessageAboveTheLimitIsRefused) {
   const auto channel = MakeTlsChannel(Address(), {authority_.certificate, "", ""});
   EXPECT_EQ(Ask(channel, &response, std::string(kMaxMessageBytes + 1, 'x')).error_code(),
             grpc::RESOURCE_EXHAUSTED);
+}
+
+TEST_F(ChannelTest, ALongRefusalArrivesWithItsDetails) {
+  ServeTls(authority_.Issue("spiffe://f/controller", true));
+  agent::v1::EnrollResponse response;
+  const std::string text(100'000, 'x');
+  const grpc::Status status =
+      Ask(MakeTlsChannel(Address(), {authority_.certificate, "", ""}), &response, text);
+  ASSERT_EQ(status.error_code(), grpc::INVALID_ARGUMENT) << status.error_message();
+  EXPECT_EQ(status.error_message().size(), text.size());
+  EXPECT_EQ(status.error_details().size(), text.size());
 }
 
 TEST_F(ChannelTest, SecondServerOnThePortDoesNotStart) {
