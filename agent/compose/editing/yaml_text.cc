@@ -24,9 +24,7 @@ std::string FlowTextAt(const YAML::Node& node, int depth, int* values) {
     const std::string& text = node.Scalar();
     const bool is_plain = node.Tag() != "!" && !text.empty() &&
                           text.find_first_of(" \t\n,[]{}#?\"'") == std::string::npos;
-    return is_plain ? text
-                    : nlohmann::json(text).dump(-1, ' ', false,
-                                                nlohmann::json::error_handler_t::replace);
+    return is_plain ? text : nlohmann::json(text).dump();
   }
   if (!node.IsMap() && !node.IsSequence()) return "null";
   std::vector<std::string> parts;
