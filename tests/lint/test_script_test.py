@@ -196,6 +196,14 @@ class TestScriptTest(unittest.TestCase):
         for wrong in ("", "absent", "../unit/agent/journal"):
             self.expect(f"scripts/test --module {wrong}", 2, "--module needs one of: agent/journal")
 
+    def test_the_sanitizers_take_a_directory_as_a_path_or_a_module(self):
+        self.append("tests/unit/agent/journal/CMakeLists.txt", "")
+        for preset in ("asan", "tsan"):
+            self.plant("Own", "unit", "true", f"{preset}/tests/unit/agent/journal")
+        for name in ("agent/journal", "./tests/unit/agent/journal/", f"{self.root}/tests/unit/agent/journal"):
+            self.expect(f"scripts/test --sanitize {name} --record", 0, "2 passed, 0 failed, 0 skipped")
+        self.expect("scripts/test --sanitize tests/unit/absent", 2, "--sanitize needs one of: agent/journal")
+
     def test_one_sanitizer_does_not_hide_the_other(self):
         self.plant("Same", "unit", "false", "asan")
         self.plant("Same", "unit", "true", "tsan")
