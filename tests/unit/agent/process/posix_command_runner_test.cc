@@ -138,8 +138,7 @@ TEST(PosixCommandRunner, KillsWhatIgnoresTerm) {
   options.grace = Millis(200);
   options.deadline = steady_clock::now() + Millis(600);
   const auto begun = steady_clock::now();
-  const CommandResult result =
-      RunOk(Script("trap '' TERM; echo ready; while :; do sleep 1; done"), options);
+  const CommandResult result = RunOk(Script("trap '' TERM; echo ready; sleep 60"), options);
   EXPECT_TRUE(result.timed_out);
   EXPECT_EQ(result.exit_status, 128 + SIGKILL);
   EXPECT_EQ(result.out, "ready\n");
