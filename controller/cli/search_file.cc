@@ -112,7 +112,8 @@ Status CheckSavedBody(const SavedBody& body, const std::string& file) {
     return ErrorAtLine(file, body.line + static_cast<size_t>(breaks), text);
   };
   if (JsonNestsDeeperThan(body.text, kDeepestBody))
-    return refuse(0, "the JSON is nested too deeply");
+    return refuse(0,
+                  "the JSON is nested more than " + std::to_string(kDeepestBody) + " levels deep");
   std::string name;
   try {
     const nlohmann::json json = nlohmann::json::parse(body.text);
