@@ -92,6 +92,9 @@ Status WrongValue(const std::string& file_name, const YAML::Node& value, const s
                   const std::string& expected) {
   std::string found = " has no value";
   if (value.IsScalar()) found = ": '" + value.Scalar() + "' is wrong";
+  // It may be a private key.
+  if (value.IsScalar() && value.Scalar().find('\n') != std::string::npos)
+    found = " has several lines";
   if (value.IsSequence()) found = value.size() == 0 ? " is an empty list" : " is a list";
   if (value.IsMap()) found = " is a map";
   return InvalidArgument(Position(file_name, value.Mark()) + key + found + "; expected " +

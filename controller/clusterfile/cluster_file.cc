@@ -111,9 +111,10 @@ class Reader {
               }
               out = ReadText(value, name, "the path of a file", problems_);
               if (!out.empty() && out.front() != '/') {
-                problems_.Add(value.Mark(), name + " is \"" + out +
-                                                "\"; expected an absolute path on the controller's "
-                                                "machine");
+                // The value may be the secret itself.
+                problems_.Add(value.Mark(), name +
+                                                " is not an absolute path; expected the path of a "
+                                                "file on the controller's machine");
               }
             }};
   }

@@ -53,9 +53,12 @@ Status Problems::ToStatus() const {
 std::vector<Entry> ReadMap(const YAML::Node& node, const std::string& what, Problems& problems) {
   std::vector<Entry> entries;
   if (!node.IsMap()) {
-    problems.Add(node.Mark(), Within(what) + " is " + Quoted(node) + "; expected keys and values");
+    // The value of auth or tls may be a secret.
+    const std::string found = node.IsScalar() ? "a single value" : Quoted(node);
+    problems.Add(node.Mark(), Within(what) + " is " + found + "; expected keys and values");
     return entries;
   }
+  std::map<std::string, int> lines;
   for (const auto& item : node) {
     if (!item.first.IsScalar()) {
       problems.Add(item.first.Mark(),

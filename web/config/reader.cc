@@ -7,6 +7,14 @@
 #include "web/config/config.h"
 
 namespace drover::web {
+namespace {
+
+// Later errors show the path, so a pasted key must not pass as one.
+bool CanBePath(const YAML::Node& node) {
+  return node.IsScalar() && !node.Scalar().empty() && node.Scalar().find('\n') == std::string::npos;
+}
+
+}  // namespace
 
 std::string ValueReader::Where(const YAML::Mark& mark) const {
   return file_name_ + ":" + std::to_string(mark.line + 1) + ":" + std::to_string(mark.column + 1);
@@ -74,7 +82,7 @@ Set ValueReader::Span(Millis* span, const std::string& name) const {
 
 Set ValueReader::Path(std::string* path, const std::string& name) const {
   return [this, path, name](const YAML::Node& node) {
-    if (!node.IsScalar() || node.Scalar().empty()) return Wrong(node, name, "a path");
+    if (!CanBePath(node)) return Wrong(node, name, "a path");
     *path = Beside(node.Scalar());
     return OkStatus();
   };
@@ -82,7 +90,7 @@ Set ValueReader::Path(std::string* path, const std::string& name) const {
 
 Set ValueReader::Secret(std::string* secret, const std::string& name) const {
   return [this, secret, name](const YAML::Node& node) -> Status {
-    if (!node.IsScalar() || node.Scalar().empty()) return Wrong(node, name, "a file's path");
+    if (!CanBePath(node)) return Wrong(node, name, "a file's path");
     StatusOr<std::string> text = ReadSecret(Beside(node.Scalar()));
     if (!text.ok()) return Annotate(text.status(), Where(node.Mark()) + ": " + name);
     *secret = std::move(*text);
@@ -92,7 +100,7 @@ Set ValueReader::Secret(std::string* secret, const std::string& name) const {
 
 Set ValueReader::SecretLine(std::string* line, const std::string& name) const {
   return [this, line, name](const YAML::Node& node) -> Status {
-    if (!node.IsScalar() || node.Scalar().empty()) return Wrong(node, name, "a file's path");
+    if (!CanBePath(node)) return Wrong(node, name, "a file's path");
     const auto lines = ReadSecretLines(Beside(node.Scalar()));
     if (!lines.ok()) return Annotate(lines.status(), Where(node.Mark()) + ": " + name);
     if (lines->size() != 1) return Wrong(node, name, "a file with one line");

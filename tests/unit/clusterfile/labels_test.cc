@@ -57,7 +57,7 @@ TEST(LabelsTest, WhatIsNoTextIsSaidWithItsLineAndTheRemedy) {
       {"labels: {my region: eu}", "2:10: labels has the name \"my region\"; expected letters"},
       {"labels: {env: a, env: b}", "2:18: labels.env appears twice"},
       {"labels: [env, prod]", "2:9: labels is a list; expected keys and values"},
-      {"labels: env=prod", "2:9: labels is \"env=prod\"; expected keys and values"},
+      {"labels: env=prod", "2:9: labels is a single value; expected keys and values"},
       {"label: {env: prod}", "2:1: this file has an unknown key \"label\"; did you mean labels?"}};
   for (const auto& [line, message] : wrong) {
     const auto spec = With(line);

@@ -116,6 +116,12 @@ TEST(YamlValuesTest, AcceptsEverySpellingOfABoolean) {
               HasSubstr("ask: 'maybe' is wrong; expected true or false"));
 }
 
+TEST(YamlValuesTest, DoesNotShowAKeyThatWasPastedAsAPath) {
+  const std::string error = Message(ParseWeb("tls:\n  key: |\n    BEGIN\n    hunter2\n").status());
+  EXPECT_THAT(error, HasSubstr("tls.key has several lines; expected a path"));
+  EXPECT_THAT(error, Not(HasSubstr("hunter2")));
+}
+
 TEST(YamlValuesTest, NamesTheTypeOfAWrongValue) {
   EXPECT_THAT(Message(ParseWeb("log_level: [a]").status()), HasSubstr("log_level is a list"));
   EXPECT_THAT(Message(config::ParseConfig("fleet: {a: b}", "f.yaml").status()),
