@@ -29,6 +29,18 @@ std::string Child(const std::string& what, const std::string& key) {
   return what.empty() ? key : what + "." + key;
 }
 
+// Keeps the start, which names the key, and the end, which says what is expected.
+std::string Shortened(const std::string& text) {
+  constexpr size_t kKept = 300;
+  if (text.size() <= 3 * kKept) return text;
+  const auto character_start = [&text](size_t at) {
+    while (at > 0 && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80) --at;
+    return at;
+  };
+  return text.substr(0, character_start(kKept)) + "…" +
+         text.substr(character_start(text.size() - kKept));
+}
+
 }  // namespace
 
 void Problems::Add(const YAML::Mark& mark, const std::string& text) {
@@ -39,7 +51,7 @@ void Problems::Add(const YAML::Mark& mark, const std::string& text) {
   const int line = mark.is_null() ? 1 : mark.line + 1;
   const int column = mark.is_null() ? 1 : mark.column + 1;
   lines_.push_back(file_name_ + ":" + std::to_string(line) + ":" + std::to_string(column) + ": " +
-                   text);
+                   Shortened(text));
 }
 
 Status Problems::ToStatus() const {

@@ -229,6 +229,14 @@ TEST(ClusterFile, BoundsTheNumberOfProblems) {
   EXPECT_THAT(message, HasSubstr("and 83 more"));
 }
 
+TEST(ClusterFile, ShortensALongValueInAProblem) {
+  const std::string message =
+      Message(ParseClusterFile("? " + std::string(9'000, 'q') + "\n: 1\n", "f").status());
+  EXPECT_LT(message.size(), 1'000U);
+  EXPECT_THAT(message, HasSubstr("f:1:3: this file has an unknown key \"qqq"));
+  EXPECT_THAT(message, HasSubstr("qqq\"; expected one of name"));
+}
+
 TEST(ClusterFile, AStrayCommaIsAnError) {
   for (const char* text : {",", "{name: a},"}) EXPECT_FALSE(ParseClusterFile(text, "f").ok());
 }
