@@ -165,7 +165,8 @@ int ReadInt(const YAML::Node& node, const std::string& what, int least, Problems
     }
   }
   problems.Add(node.Mark(), what + " is " + Quoted(node) +
-                                "; expected a whole number of at least " + std::to_string(least));
+                                "; expected a whole number of at least " + std::to_string(least) +
+                                " and at most " + std::to_string(kMostOfANumber));
   return least;
 }
 
