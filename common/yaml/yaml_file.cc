@@ -1,8 +1,13 @@
 #include "common/yaml/yaml_file.h"
 
+#include <yaml-cpp/eventhandler.h>
+
 #include <algorithm>
 #include <array>
+#include <sstream>
 #include <string_view>
+
+#include "common/base/log.h"
 
 namespace drover::yaml {
 namespace {
@@ -71,8 +76,19 @@ Status Read(const std::string& text, const std::string& file_name,
   Status status;
   try {
     status = read(YAML::Load(text));
+    // No error, because released versions accept such a file.
+    if (const auto second = status.ok() ? SecondDocument(text) : std::nullopt) {
+      LogWarning(
+          "config",
+          Position(file_name, *second) +
+              "a second YAML document starts here, and is ignored; move its keys into the first");
+    }
   } catch (const YAML::ParserException& error) {
-    status = InvalidArgument(Position(file_name, error.mark) + "not valid YAML: " + error.msg);
+    // yaml-cpp has this text for its limit on depth.
+    const bool is_too_deep = error.msg == YAML::ErrorMsg::BAD_FILE;
+    status = InvalidArgument(
+        Position(file_name, error.mark) +
+        (is_too_deep ? "the YAML is nested too deeply" : "not valid YAML: " + error.msg));
   } catch (const YAML::Exception& error) {
     status = InvalidArgument(Position(file_name, error.mark) +
                              "this value has the wrong type: " + error.msg);
@@ -80,6 +96,34 @@ Status Read(const std::string& text, const std::string& file_name,
   if (status.code() != StatusCode::kInvalidArgument) return status;
   const std::string cause = FindInvisible(text, file_name);
   return cause.empty() ? status : InvalidArgument(Message(status) + "\n" + cause);
+}
+
+std::optional<YAML::Mark> SecondDocument(const std::string& text) {
+  struct Starts : YAML::EventHandler {
+    using Text = const std::string&;
+    void OnDocumentEnd() override {}
+    void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
+    void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
+    void OnScalar(const YAML::Mark&, Text, YAML::anchor_t, Text) override {}
+    void OnSequenceStart(const YAML::Mark&, Text, YAML::anchor_t,
+                         YAML::EmitterStyle::value) override {}
+    void OnSequenceEnd() override {}
+    void OnMapStart(const YAML::Mark&, Text, YAML::anchor_t, YAML::EmitterStyle::value) override {}
+    void OnMapEnd() override {}
+    void OnDocumentStart(const YAML::Mark& mark) override { last = mark; }
+    std::optional<YAML::Mark> last;
+  };
+  std::istringstream stream(text);
+  YAML::Parser parser(stream);
+  Starts starts;
+  parser.HandleNextDocument(starts);
+  starts.last.reset();
+  try {
+    parser.HandleNextDocument(starts);
+  } catch (const YAML::ParserException& error) {
+    return starts.last.value_or(error.mark);
+  }
+  return starts.last;
 }
 
 Status RequireValue(const std::string& file_name, const YAML::Node& key, const YAML::Node& value) {

@@ -6,6 +6,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "common/base/status.h"
@@ -15,6 +16,7 @@ namespace drover::yaml {
 // Parses `text` and passes its first document to `read`, which may throw yaml-cpp's exceptions.
 // Rejects CR-only line endings. If parsing or `read` fails, the error gains a line that locates the
 // first invisible character that may be the cause. Such a character alone is not an error.
+// A second document is logged as a warning.
 Status Read(const std::string& text, const std::string& file_name,
             const std::function<Status(const YAML::Node&)>& read);
 
@@ -28,6 +30,10 @@ StatusOr<T> ReadAs(const std::string& text, const std::string& file_name, const 
   }));
   return result;
 }
+
+// Where a second document begins; throws as YAML::Load does. YAML::LoadAll never returns from some
+// malformed texts, such as ",".
+std::optional<YAML::Mark> SecondDocument(const std::string& text);
 
 // Fails if a map entry has no value. Reports the key's position: an empty value has none.
 Status RequireValue(const std::string& file_name, const YAML::Node& key, const YAML::Node& value);

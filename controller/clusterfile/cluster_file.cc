@@ -376,7 +376,7 @@ StatusOr<ClusterSpec> ParseClusterFile(const std::string& text, const std::strin
   }
   ClusterSpec spec;
   const auto read = [&](const YAML::Node& document) -> Status {
-    if (const std::optional<YAML::Mark> second = SecondDocument(text)) {
+    if (const std::optional<YAML::Mark> second = yaml::SecondDocument(text)) {
       problems.Add(*second, "a second YAML document starts here; expected one cluster per file");
     } else if (document.IsNull()) {
       return InvalidArgument(file_name +

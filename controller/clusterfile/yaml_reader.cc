@@ -1,9 +1,8 @@
 #include "controller/clusterfile/yaml_reader.h"
 
-#include <yaml-cpp/eventhandler.h>
 #include <algorithm>
 #include <charconv>
-#include <sstream>
+#include <map>
 #include <utility>
 
 #include "controller/clusterfile/keys.h"
@@ -179,28 +178,6 @@ Millis ReadDuration(const YAML::Node& node, const std::string& what, Millis othe
   problems.Add(node.Mark(), what + " is " + Quoted(node) +
                                 "; expected a duration such as 90s, 10m or 1h, at most 168h");
   return otherwise;
-}
-
-std::optional<YAML::Mark> SecondDocument(const std::string& text) {
-  struct Starts : YAML::EventHandler {
-    using Text = const std::string&;
-    void OnDocumentEnd() override {}
-    void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
-    void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
-    void OnScalar(const YAML::Mark&, Text, YAML::anchor_t, Text) override {}
-    void OnSequenceStart(const YAML::Mark&, Text, YAML::anchor_t,
-                         YAML::EmitterStyle::value) override {}
-    void OnSequenceEnd() override {}
-    void OnMapStart(const YAML::Mark&, Text, YAML::anchor_t, YAML::EmitterStyle::value) override {}
-    void OnMapEnd() override {}
-    void OnDocumentStart(const YAML::Mark& mark) override { last = mark; }
-    YAML::Mark last;
-  };
-  std::istringstream stream(text);
-  YAML::Parser parser(stream);
-  Starts starts;
-  parser.HandleNextDocument(starts);
-  return parser.HandleNextDocument(starts) ? std::optional(starts.last) : std::nullopt;
 }
 
 }  // namespace drover::clusterfile

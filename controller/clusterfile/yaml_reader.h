@@ -73,10 +73,6 @@ int ReadInt(const YAML::Node& node, const std::string& what, int least, Problems
 Millis ReadDuration(const YAML::Node& node, const std::string& what, Millis otherwise,
                     Problems& problems);
 
-// Where a second document begins; throws as YAML::Load does. YAML::LoadAll never returns from some
-// malformed texts, such as ",".
-std::optional<YAML::Mark> SecondDocument(const std::string& text);
-
 }  // namespace drover::clusterfile
 
 #endif  // DROVER_CONTROLLER_CLUSTERFILE_YAML_READER_H_

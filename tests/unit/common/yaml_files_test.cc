@@ -102,6 +102,23 @@ TEST_P(YamlFilesTest, ReportsAnEmptyValueAtItsKey) {
   EXPECT_THAT(Error("\n" + Key() + ":\n\n"), HasSubstr("f.yaml:2:1: " + Key() + " has no value"));
 }
 
+TEST_P(YamlFilesTest, NamesNestingThatIsTooDeep) {
+  EXPECT_THAT(Error(Key() + ": " + std::string(5'000, '[') + std::string(5'000, ']')),
+              HasSubstr("the YAML is nested too deeply"));
+}
+
+TEST_P(YamlFilesTest, ReportsASecondDocument) {
+  for (const char* second : {"a: b\n", "a: [\n"}) {
+    testing::internal::CaptureStderr();
+    const std::string error =
+        Message(GetParam().parse(Entry() + "\n" + GetParam().rest + "---\n" + second));
+    EXPECT_THAT(error + testing::internal::GetCapturedStderr(),
+                HasSubstr(":1: a second YAML document starts here"));
+    // Released versions accept the other files.
+    EXPECT_EQ(error.empty(), std::string(GetParam().name) != "cluster");
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(All, YamlFilesTest, testing::ValuesIn(kFileKinds));
 
 TEST(YamlValuesTest, AcceptsEverySpellingOfABoolean) {
