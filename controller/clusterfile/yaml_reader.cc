@@ -77,11 +77,10 @@ std::vector<Entry> ReadMap(const YAML::Node& node, const std::string& what, Prob
       continue;
     }
     const std::string key = item.first.Scalar();
-    const auto twin = std::find_if(entries.begin(), entries.end(),
-                                   [&](const Entry& entry) { return entry.key == key; });
-    if (twin != entries.end()) {
+    const auto [first, is_new] = lines.emplace(key, item.first.Mark().line + 1);
+    if (!is_new) {
       problems.Add(item.first.Mark(), Child(what, key) + " appears twice, first on line " +
-                                          std::to_string(twin->key_mark.line + 1) + "; remove one");
+                                          std::to_string(first->second) + "; remove one");
       continue;
     }
     entries.push_back({key, item.first.Mark(), item.second});
