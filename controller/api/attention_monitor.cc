@@ -26,7 +26,7 @@ constexpr size_t kMinChecksPerPeriod = 20;
 constexpr size_t kMaxNotifiers = 100;
 
 bool PlansDowntime(const rollout::Plan& plan) {
-  return plan.StopsAll() || (plan.OfService() && !plan.request.drain) || !plan.downtime_of.empty();
+  return plan.HasDowntime() || (plan.OfService() && !plan.request.drain);
 }
 
 // A wait can get a new deadline without an event.

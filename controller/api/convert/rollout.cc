@@ -290,7 +290,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   out->set_strategy(ToProto(plan.request.strategy));
   out->set_from_version(plan.from_version);
   out->set_to_version(plan.Target());
-  out->set_has_downtime(plan.StopsAll() || !plan.downtime_of.empty());
+  out->set_has_downtime(plan.HasDowntime());
   for (const rollout::PlannedMember& member : plan.members) {
     pb::PlannedMember* const to = out->add_members();
     ToProto(member, to->mutable_member());

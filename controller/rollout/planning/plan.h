@@ -358,6 +358,7 @@ struct Plan {
   bool StopsAll() const {
     return request.strategy == Strategy::kFull || (request.drain && request.drain->outage);
   }
+  bool HasDowntime() const { return StopsAll() || !downtime_of.empty(); }
   bool Startable() const;  // no check blocks
   // Of the cluster that was observed; in a rollback, of the one that was backed up.
   std::string ClusterUuid() const;

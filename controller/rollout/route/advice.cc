@@ -22,9 +22,9 @@ LastWork FindLastWork(const UpgradeHistory& history) {
   if (newest.phase == Phase::kRolling && !plan.StopsAll() && !plan.request.repair &&
       !plan.request.drain && std::ranges::none_of(newest.members, is_changing))
     return {kBetweenStops, &newest};
-  const bool has_downtime = plan.StopsAll() || !plan.downtime_of.empty();
   if (!HasEnded(newest.phase))
-    return {has_downtime && newest.phase != Phase::kFinishing ? kStartingNodes : kRunning, &newest};
+    return {plan.HasDowntime() && newest.phase != Phase::kFinishing ? kStartingNodes : kRunning,
+            &newest};
   if (const auto restore = history.FindUnfinishedRestore(); restore && plan.undo)
     return {kPaused, history.Find(restore->rollback)};
   if (HasStoppedShort(newest)) return {plan.ChangesVersion() ? kStoppedUpgrade : kStopped, &newest};
