@@ -19,7 +19,10 @@ constexpr size_t kLongestSecret = 4096;
 Status CheckPrivate(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) {
-    return NotFound("cannot access " + path + ": " + std::strerror(errno));
+    // Without the path, which may be the secret itself, pasted in the wrong place.
+    return NotFound(std::string("cannot access the file: ") + std::strerror(errno) +
+                    "; expected the path of a file that contains the secret, either absolute or "
+                    "relative to this configuration file");
   }
   if ((info.st_mode & (S_IROTH | S_IWOTH)) == 0) return OkStatus();
   return PermissionDenied("every user can read or write " + path +

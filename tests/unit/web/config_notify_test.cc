@@ -93,6 +93,18 @@ TEST_F(ConfigNotifyTest, AnErrorNamesThePlace) {
               HasSubstr("a name that no other target has"));
 }
 
+TEST_F(ConfigNotifyTest, ASecretInPlaceOfItsPathIsNotShown) {
+  for (const char* text : {"notify: [{name: a, type: slack, url_file: 'https://a/hunter2'}]",
+                           "notify: [{name: a, type: ntfy, token_file: hunter2}]",
+                           "notify: [{name: a, type: email, password_file: /hunter2}]",
+                           "ask: [{url: 'https://a/b', secret_file: whsec_hunter2}]",
+                           "tokens: [{name: a, role: viewer, file: hunter2}]",
+                           "tls: {certificate: a, key: hunter2}"}) {
+    EXPECT_THAT(ErrorOf(text), AllOf(HasSubstr("the path of a file that contains the secret"),
+                                     Not(HasSubstr("hunter2"))));
+  }
+}
+
 TEST_F(ConfigNotifyTest, ASecretThatOthersCanReadIsNone) {
   Write("slack.url", "https://hooks.example/services/T0/B0/secret", 0644);
   EXPECT_THAT(ErrorOf("notify: [{name: a, type: slack, url_file: slack.url}]"),

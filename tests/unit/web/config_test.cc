@@ -102,7 +102,7 @@ TEST_F(ConfigTest, OnlyWithTlsItIsOpenToOthers) {
 
 TEST_F(ConfigTest, ASecretThatOthersCanReadIsNone) {
   const std::string tokens = "tokens: [{name: a, role: viewer, file: a.token}]";
-  EXPECT_THAT(ErrorOf(tokens), HasSubstr("a.token"));
+  EXPECT_THAT(ErrorOf(tokens), HasSubstr("1:40: tokens.file: cannot access the file: No such"));
   for (const mode_t mode : {0644, 0604, 0602}) {
     Write("a.token", kSecret, mode);
     EXPECT_THAT(ErrorOf(tokens), AllOf(HasSubstr("1:40: tokens.file"), HasSubstr("chmod o-rw"),
