@@ -36,7 +36,7 @@ void AppendUtf8(char32_t code, std::string* out) {
 // How many bytes the character at `at` has; 0 where there is none.
 size_t LengthAt(const std::string& text, size_t at) {
   const uint8_t first = Byte(text, at);
-  if (first < 0x80) return first == 0 ? 0 : 1;
+  if (first < 0x80) return 1;
   const size_t length = first >= 0xC2 && first < 0xE0   ? 2
                         : first >= 0xE0 && first < 0xF0 ? 3
                         : first >= 0xF0 && first < 0xF5 ? 4
@@ -99,6 +99,10 @@ StatusOr<std::string> ToUtf8(const std::string& bytes, const std::string& file_n
   if (bytes.starts_with("\xFE\xFF")) return FromUtf16(bytes, true, file_name);
   std::string text = bytes.starts_with("\xEF\xBB\xBF") ? bytes.substr(3) : bytes;
   for (size_t at = 0; at < text.size();) {
+    if (text[at] == '\0') {
+      return InvalidArgument(PlaceOf(text, at, file_name) +
+                             "found a NUL byte; expected a text file, saved as UTF-8");
+    }
     const size_t length = LengthAt(text, at);
     if (length == 0) {
       char hex[8];

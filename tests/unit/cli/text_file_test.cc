@@ -45,6 +45,11 @@ TEST(ToUtf8Test, NamesThePlaceOfAByteThatIsNoUtf8) {
   }
 }
 
+TEST(ToUtf8Test, NamesANulByte) {
+  EXPECT_EQ(Refusal(std::string("a\nb\0", 4)),
+            "c.yaml:2:2: found a NUL byte; expected a text file, saved as UTF-8");
+}
+
 TEST(ToUtf8Test, NamesThePlaceWhereUtf16Ends) {
   const std::string whole = Utf16(u"a\nbc", false);
   EXPECT_EQ(Refusal(whole.substr(0, whole.size() - 1)).substr(0, 12), "c.yaml:2:2: ");
