@@ -7,7 +7,6 @@
 #include <sstream>
 #include <string_view>
 
-#include "common/base/files.h"
 #include "common/base/json_depth.h"
 #include "common/base/quoting.h"
 #include "controller/cli/saved_requests.h"
@@ -16,7 +15,6 @@
 namespace drover::cli {
 namespace {
 
-constexpr size_t kLargestSearchFile = size_t{2} << 20;
 constexpr size_t kMostGivenSearches = 1000;
 constexpr size_t kLongestMultiSearchUrl = 4096;  // each of its searches gets a copy
 constexpr int kDeepestBody = 100;
@@ -237,7 +235,8 @@ StatusOr<SearchFile> ParseSearchFile(const std::string& bytes, const std::string
 }
 
 StatusOr<SearchFile> ReadSearchFile(const std::string& path) {
-  DROVER_ASSIGN_OR_RETURN(const std::string bytes, ReadFile(path, kLargestSearchFile));
+  DROVER_ASSIGN_OR_RETURN(const std::string bytes,
+                          ReadInputFile(path, "keep only the searches that matter most"));
   return ParseSearchFile(bytes, path);
 }
 

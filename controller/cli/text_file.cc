@@ -3,9 +3,13 @@
 #include <cstdint>
 #include <cstdio>
 
+#include "common/base/files.h"
+
 namespace drover::cli {
 namespace {
 
+// In UTF-16, a cluster file may have twice as many bytes as the controller takes.
+constexpr size_t kLargestInputFile = size_t{2} << 20;
 constexpr char32_t kFirstSurrogate = 0xD800;
 constexpr char32_t kSecondSurrogate = 0xDC00;
 constexpr char32_t kAfterSurrogates = 0xE000;
@@ -113,6 +117,18 @@ StatusOr<std::string> ToUtf8(const std::string& bytes, const std::string& file_n
     at += length;
   }
   return text;
+}
+
+StatusOr<std::string> ReadInputFile(const std::string& path, const std::string& advice) {
+  StatusOr<std::string> bytes = ReadFile(path, kLargestInputFile);
+  if (bytes.status().code() != StatusCode::kFailedPrecondition) return bytes;
+  return FailedPrecondition(path + ": the file is larger than 2 MiB; " + advice);
+}
+
+StatusOr<std::string> ReadClusterFileText(const std::string& path) {
+  DROVER_ASSIGN_OR_RETURN(const std::string bytes,
+                          ReadInputFile(path, "expected a cluster file of up to 1 MiB"));
+  return ToUtf8(bytes, path);
 }
 
 }  // namespace drover::cli

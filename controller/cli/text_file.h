@@ -13,6 +13,12 @@ namespace drover::cli {
 // guessed.
 StatusOr<std::string> ToUtf8(const std::string& bytes, const std::string& file_name);
 
+// The bytes of a file that the user has named. The error for one above 2 MiB ends with `advice`.
+StatusOr<std::string> ReadInputFile(const std::string& path, const std::string& advice);
+
+// A cluster file, in UTF-8.
+StatusOr<std::string> ReadClusterFileText(const std::string& path);
+
 }  // namespace drover::cli
 
 #endif  // DROVER_CONTROLLER_CLI_TEXT_FILE_H_

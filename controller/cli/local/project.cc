@@ -23,7 +23,6 @@ namespace {
 
 using ClusterFiles = std::vector<ClusterFile>;
 
-constexpr size_t kLargestClusterFile = size_t{2} * 1024 * 1024;
 constexpr size_t kLongestNameStem = 56;
 
 struct Found {
@@ -291,8 +290,7 @@ StatusOr<Inspection> Inspect(const Environment& env, const ProcessVariables& var
 }
 
 StatusOr<ClusterFile> ReadOwnClusterFile(const std::string& path, const Inspection& inspection) {
-  DROVER_ASSIGN_OR_RETURN(const std::string bytes, ReadFile(path, kLargestClusterFile));
-  DROVER_ASSIGN_OR_RETURN(const std::string text, ToUtf8(bytes, path));
+  DROVER_ASSIGN_OR_RETURN(const std::string text, ReadClusterFileText(path));
   DROVER_ASSIGN_OR_RETURN(const ClusterFile file, ClusterFile::Parse(text, path));
   const std::set<std::string> projects = inspection.Projects();
   if (file.HasMemberIn(projects)) return file.OnLocalHost();

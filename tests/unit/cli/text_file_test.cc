@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "common/base/files.h"
+#include "controller/cli/search_file.h"
+#include "tests/support/temp_folder.h"
+
 namespace drover::cli {
 namespace {
 
@@ -54,6 +58,20 @@ TEST(ToUtf8Test, NamesThePlaceWhereUtf16Ends) {
   const std::string whole = Utf16(u"a\nbc", false);
   EXPECT_EQ(Refusal(whole.substr(0, whole.size() - 1)).substr(0, 12), "c.yaml:2:2: ");
   EXPECT_EQ(Refusal(whole.substr(2)).substr(0, 12), "c.yaml:1:2: ") << "no mark, so bytes of zero";
+}
+
+TEST(ReadInputFileTest, AdvisesOnlyOnAFileAboveTheLimit) {
+  const testing::TempFolder folder;
+  const std::string path = folder.File("input");
+  EXPECT_EQ(ReadClusterFileText(path).status().code(), StatusCode::kNotFound);
+  const std::string largest(size_t{2} << 20, '#');
+  ASSERT_TRUE(WriteFileAtomically(path, largest).ok());
+  EXPECT_TRUE(ReadClusterFileText(path).ok());
+  ASSERT_TRUE(WriteFileAtomically(path, largest + "#").ok());
+  EXPECT_EQ(Message(ReadClusterFileText(path).status()),
+            path + ": the file is larger than 2 MiB; expected a cluster file of up to 1 MiB");
+  EXPECT_EQ(Message(ReadSearchFile(path).status()),
+            path + ": the file is larger than 2 MiB; keep only the searches that matter most");
 }
 
 }  // namespace

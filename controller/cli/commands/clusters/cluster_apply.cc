@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/files.h"
 #include "common/base/words.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/rollouts/plan_args.h"
@@ -13,9 +12,6 @@
 
 namespace drover::cli {
 namespace {
-
-// In UTF-16 it may have twice as many bytes as the controller takes.
-constexpr size_t kLongestClusterFile = 2UL * 1024 * 1024;
 
 struct ApplyFilesArgs {
   std::vector<std::string> files;
@@ -39,8 +35,7 @@ class FileSet {
   using Stub = v1::ClusterService::Stub;
 
   Status Read(const std::string& file) {
-    DROVER_ASSIGN_OR_RETURN(const std::string bytes, ReadFile(file, kLongestClusterFile));
-    DROVER_ASSIGN_OR_RETURN(const std::string text, ToUtf8(bytes, file));
+    DROVER_ASSIGN_OR_RETURN(const std::string text, ReadClusterFileText(file));
     requests_.emplace_back().set_file(text);
     requests_.back().set_file_name(file);
     return OkStatus();
