@@ -87,6 +87,8 @@ class SteerTest(PageTest):
             self.browser.size(width, 800)
             self.assertEqual(["Roll back", "Retry"], self.browser.run(f"{visible}.map(b => b.innerText)"))
         self.assertEqual(["Roll back"], self.browser.texts("button.first"))
+        # The next redraw folds the log for the narrow screen, which moves the buttons below it.
+        self.browser.wait("folded log", lambda: "Show more of the log" not in self.browser.text())
         for label in ("Roll back", "Copy: drover rollback search-prod", "Close", "Other options", "Abort", "Cancel"):
             self.browser.click(label)
         self.browser.click("Retry")

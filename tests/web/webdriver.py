@@ -112,10 +112,7 @@ class Browser:
     def click(self, label: str) -> None:
         """A button or link by what it says, as a person with a mouse does."""
         script = """const there = document.querySelector('dialog[open]') ?? document;
-            const found = [...there.querySelectorAll('button, a, summary')].find(one => [one.innerText.trim(), one.ariaLabel].includes(arguments[0]) && one.checkVisibility());
-            // WebDriver does not scroll to an element that is on the screen, but behind a fixed bar.
-            found?.scrollIntoView({block: 'center', behavior: 'instant'});
-            return found ?? null"""
+            return [...there.querySelectorAll('button, a, summary')].find(one => [one.innerText.trim(), one.ariaLabel].includes(arguments[0]) && one.checkVisibility()) ?? null"""
         self.wait(f"button “{label}”", lambda: self._try_click(self.run(script, label)))
 
     def _try_click(self, element: dict | None) -> bool:
