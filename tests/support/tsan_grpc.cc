@@ -50,6 +50,8 @@ const char* __tsan_default_suppressions() {
          "called_from_lib:libabsl_time_zone.so\n"
          // gRPC builds the error text of a call with it, on whichever thread ends the call.
          "race:CopyCordToString\n"
+         // gRPC destroys its own tags after their last callback, on a thread of its executor.
+         "race:grpc::internal::CallbackWithSuccessTag::Clear\n"
          // Its reference count is decremented inside the library.
          "race:absl::*Status::Unref\n";
 }
