@@ -1,8 +1,8 @@
 # The controller's structs as messages of the control services.
 drover_room(drover_convert
   SOURCES
-    convert/actions.cc
-    convert/common.cc convert/costs.cc convert/next_commands.cc convert/next_steps.cc
+    advice/actions.cc advice/costs.cc advice/next_steps.cc
+    convert/common.cc convert/next_commands.cc
     convert/drain.cc
     convert/host.cc
     convert/plan_promises.cc

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "common/base/executor.h"
+#include "controller/api/advice/next_steps.h"
 #include "controller/api/control_server.h"
-#include "controller/api/convert/next_steps.h"
 #include "controller/attention/evaluate.h"
 #include "controller/jobs/cluster_looks.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "controller/api/convert/actions.h"
+#include "controller/api/advice/actions.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/step.h"

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "controller/api/convert/actions.h"
+#include "controller/api/advice/actions.h"
 #include "controller/rollout/control.h"
 #include "tests/simulation/run.h"
 #include "tests/simulation/world_faults.h"

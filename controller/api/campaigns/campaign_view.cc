@@ -4,7 +4,7 @@
 #include <cctype>
 
 #include "common/base/printed_commands.h"
-#include "controller/api/convert/actions.h"
+#include "controller/api/advice/actions.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/release_lookup.h"
 #include "controller/campaign/expected.h"

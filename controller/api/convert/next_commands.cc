@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <cctype>
 
-#include "controller/api/convert/actions.h"
-#include "controller/api/convert/next_steps.h"
+#include "controller/api/advice/actions.h"
+#include "controller/api/advice/next_steps.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/holds.h"
 

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "common/health/node_verdict.h"
-#include "controller/api/convert/actions.h"
+#include "controller/api/advice/actions.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/drain.h"
 #include "controller/api/convert/plan_promises.h"

@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "controller/api/advice/next_steps.h"
 #include "controller/api/convert/convert.h"
-#include "controller/api/convert/next_steps.h"
 #include "controller/api/server/authorize.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/targets.h"

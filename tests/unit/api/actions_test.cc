@@ -1,5 +1,5 @@
 // What can be done about a rollout, and who gets to read a container's log.
-#include "controller/api/convert/actions.h"
+#include "controller/api/advice/actions.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "controller/api/convert/actions.h"
+#include "controller/api/advice/actions.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/snapshots/prepare_repository.h"
 #include "drover/control/v1/rollout.grpc.pb.h"

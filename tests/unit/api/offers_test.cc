@@ -1,7 +1,7 @@
 // What the pause of a rolling upgrade offers, by what the engine has observed.
 #include <gmock/gmock.h>
 
-#include "controller/api/convert/actions.h"
+#include "controller/api/advice/actions.h"
 #include "controller/api/convert/rollout_view.h"
 #include "tests/unit/rollout/undo_runs.h"
 

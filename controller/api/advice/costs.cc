@@ -1,4 +1,4 @@
-#include "controller/api/convert/costs.h"
+#include "controller/api/advice/costs.h"
 
 #include <algorithm>
 #include <functional>

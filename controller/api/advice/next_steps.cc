@@ -1,4 +1,4 @@
-#include "controller/api/convert/next_steps.h"
+#include "controller/api/advice/next_steps.h"
 
 #include <algorithm>
 #include <optional>
@@ -7,8 +7,8 @@
 #include "common/base/local_state.h"
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
-#include "controller/api/convert/actions.h"
-#include "controller/api/convert/costs.h"
+#include "controller/api/advice/actions.h"
+#include "controller/api/advice/costs.h"
 #include "controller/model/local_host.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/rollback/choice.h"

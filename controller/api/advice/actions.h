@@ -1,6 +1,6 @@
 // What can be done about a rollout now: for buttons, and for the commands below a screen.
-#ifndef DROVER_CONTROLLER_API_CONVERT_ACTIONS_H_
-#define DROVER_CONTROLLER_API_CONVERT_ACTIONS_H_
+#ifndef DROVER_CONTROLLER_API_ADVICE_ACTIONS_H_
+#define DROVER_CONTROLLER_API_ADVICE_ACTIONS_H_
 
 #include <string>
 #include <vector>
@@ -32,4 +32,4 @@ control::v1::ActionPurpose PurposeOfRequest(control::v1::ActionKind kind, bool r
 
 }  // namespace drover::api
 
-#endif  // DROVER_CONTROLLER_API_CONVERT_ACTIONS_H_
+#endif  // DROVER_CONTROLLER_API_ADVICE_ACTIONS_H_

@@ -1,7 +1,7 @@
 // The commands that endings, attention items, refusals and the web UI recommend. See
 // docs/adr/2027-01-04-advice-names-the-goal.md.
-#ifndef DROVER_CONTROLLER_API_CONVERT_NEXT_STEPS_H_
-#define DROVER_CONTROLLER_API_CONVERT_NEXT_STEPS_H_
+#ifndef DROVER_CONTROLLER_API_ADVICE_NEXT_STEPS_H_
+#define DROVER_CONTROLLER_API_ADVICE_NEXT_STEPS_H_
 
 #include <vector>
 
@@ -35,4 +35,4 @@ ActionList ChoicesOf(const rollout::Route& decision, const rollout::UpgradeHisto
 
 }  // namespace drover::api
 
-#endif  // DROVER_CONTROLLER_API_CONVERT_NEXT_STEPS_H_
+#endif  // DROVER_CONTROLLER_API_ADVICE_NEXT_STEPS_H_

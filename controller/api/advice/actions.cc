@@ -1,4 +1,4 @@
-#include "controller/api/convert/actions.h"
+#include "controller/api/advice/actions.h"
 
 #include <algorithm>
 #include <cctype>
@@ -6,7 +6,7 @@
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
-#include "controller/api/convert/costs.h"
+#include "controller/api/advice/costs.h"
 #include "controller/model/restart_command.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/drain_peers.h"

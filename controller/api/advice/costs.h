@@ -1,6 +1,6 @@
 // What a command would cost, as a clause that follows "It". Empty if it costs nothing.
-#ifndef DROVER_CONTROLLER_API_CONVERT_COSTS_H_
-#define DROVER_CONTROLLER_API_CONVERT_COSTS_H_
+#ifndef DROVER_CONTROLLER_API_ADVICE_COSTS_H_
+#define DROVER_CONTROLLER_API_ADVICE_COSTS_H_
 
 #include <string>
 
@@ -19,4 +19,4 @@ std::string CostOfRevert(const rollout::Rollout& rollback);
 
 }  // namespace drover::api
 
-#endif  // DROVER_CONTROLLER_API_CONVERT_COSTS_H_
+#endif  // DROVER_CONTROLLER_API_ADVICE_COSTS_H_
