@@ -47,7 +47,8 @@ class DemoTest(ExampleCase):
         self.assertRegex(" ".join(failure.split()), r"bootstrap checks failed.*has returned os-\d to 2.17.1")
         for summary in (returned, upgraded):
             self.assertRegex(summary, r"✔ failed requests +0 of \d{3}")
-        self.assert_shown("README.md", "three-hosts", "".join(upgraded.splitlines(keepends=True)[:5]))
+        summary = "".join(upgraded.splitlines(keepends=True)[:5])
+        self.assert_shown("docs/getting-started/first-cluster.md", "three-hosts", summary)
         self.assert_shown(UPGRADE, "return", without_plan(failure))
         self.assert_shown(TROUBLESHOOTING, "status", re.sub(r"(?s)\ncontroller .*?\n\n|\n\nopen rollouts.*", "\n…\n", status))
 

@@ -234,7 +234,7 @@ class ScreensTest(SingleHostCase):
         rollback = self.converse("rollback", ".")
         self.assert_cluster(OLD)
         self.expect(self.drover("rollback", ".", "--yes"), 1, "already rolled back")
-        self.assert_in_manual(upgrade, "README.md")
+        self.assert_in_manual(upgrade, "docs/getting-started/single-host.md")
         self.assert_in_manual(rollback, "docs/getting-started/single-host.md")
 
 

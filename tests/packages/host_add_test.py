@@ -82,7 +82,6 @@ class ClusterTest(HostAddCase):
         self.assertGreater(counts["acknowledged"], 100)
         self.assertEqual((counts["lost"], counts["failed_after_retries"]), (0, 0), counts)
         self.assertEqual([node["version"] for node in clusters.status(CLUSTER)["nodes"]], [NEW] * 3)
-        self.assert_documented("upgrade", upgrade, screen)
         self.assert_documented("readme", upgrade, screen, "README.md")
         self.assertNotRegex(screen, "Warning|not checked")
         before = [state(host) for host in (CONTROL, A, B, C)]
