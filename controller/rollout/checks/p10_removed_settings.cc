@@ -47,7 +47,7 @@ class Search {
       Add("opensearch.yml of " + node.name, name, *rule,
           "remove " + name + " from opensearch.yml of " + node.name +
               " (or from its service's environment), then run " + RestartCommand(in_.spec) +
-              " to apply the change: " + to_.ToString() + " does not start with this setting" +
+              " to apply the change: " + to_.ToString() + " does not accept this setting" +
               (successor.empty() ? "" : "; after the upgrade it is called " + successor));
     }
   }
@@ -127,8 +127,11 @@ class Search {
   void Add(const std::string& where, const std::string& name, const RemovedSetting& rule,
            std::string remedy, std::string subject = "") {
     if (*rule.clients != '\0') remedy.insert(0, std::string(rule.clients) + "; then ");
-    problems_.push_back({where + ": " + name + " (removed in " + rule.removed_in.ToString() + ")",
-                         std::move(remedy), std::move(subject)});
+    const std::string restored =
+        rule.restored_in ? ", restored in " + rule.restored_in->ToString() : "";
+    problems_.push_back(
+        {where + ": " + name + " (removed in " + rule.removed_in.ToString() + restored + ")",
+         std::move(remedy), std::move(subject)});
   }
 
   // What comes by a variable is found there, or goes with the container that has it.

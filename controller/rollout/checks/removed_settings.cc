@@ -10,6 +10,19 @@ bool Matches(const std::string& pattern, const std::string& name) {
   return name.size() >= head.size() + tail.size() && name.starts_with(head) && name.ends_with(tail);
 }
 
+bool IsRemovedAt(const RemovedSetting& rule, const Version& version) {
+  return version >= rule.removed_in && (!rule.restored_in || version < *rule.restored_in);
+}
+
+// A stored threshold for a task that is not registered fails the recovery of the cluster state.
+RemovedSetting PersistentTaskThreshold(const char* name) {
+  return {.name = name,
+          .value = "",
+          .removed_in = {3, 7, 0},
+          .source = "OpenSearch#21245, OpenSearch#22656",
+          .restored_in = Version{3, 9, 0}};
+}
+
 }  // namespace
 
 // "3.0": documentation-website _about/breaking-changes.md, 3.0.0. "server", and the names of
@@ -76,6 +89,9 @@ const std::vector<RemovedSetting>& RemovedSettings() {
        "",
        {3, 1, 0},
        "server"},
+      PersistentTaskThreshold("cluster_manager.throttling.thresholds.create-persistent-task.value"),
+      PersistentTaskThreshold("cluster_manager.throttling.thresholds.finish-persistent-task.value"),
+      PersistentTaskThreshold("cluster_manager.throttling.thresholds.remove-persistent-task.value"),
   };
   return rules;
 }
@@ -83,7 +99,7 @@ const std::vector<RemovedSetting>& RemovedSettings() {
 const RemovedSetting* FindRemoved(const std::string& name, const std::string& value,
                                   const Version& from, const Version& to) {
   for (const RemovedSetting& rule : RemovedSettings()) {
-    if (from >= rule.removed_in || to < rule.removed_in) continue;
+    if (from >= rule.removed_in || !IsRemovedAt(rule, to)) continue;
     if (*rule.value != '\0' && value != rule.value) continue;
     if (Matches(rule.name, name)) return &rule;
   }
@@ -93,7 +109,7 @@ const RemovedSetting* FindRemoved(const std::string& name, const std::string& va
 const RemovedSetting* FindUnknown(const std::string& name, const Version& version) {
   for (const RemovedSetting& rule : RemovedSettings()) {
     const bool any_value = *rule.value == '\0';
-    if (any_value && version >= rule.removed_in && Matches(rule.name, name)) return &rule;
+    if (any_value && IsRemovedAt(rule, version) && Matches(rule.name, name)) return &rule;
   }
   return nullptr;
 }

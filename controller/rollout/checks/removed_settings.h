@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_CHECKS_REMOVED_SETTINGS_H_
 #define DROVER_CONTROLLER_ROLLOUT_CHECKS_REMOVED_SETTINGS_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,8 @@ struct RemovedSetting {
   bool own_note = false;
   // What to do about clients that rely on it.
   const char* clients = "";
+  // The first later version that accepts it again.
+  std::optional<Version> restored_in = std::nullopt;
 };
 
 const std::vector<RemovedSetting>& RemovedSettings();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/paths.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -115,6 +116,32 @@ TEST(P10Test, AVariableIsMendedInItsFileAlone) {
   service.environment["wlm.workload_group.mode"] = "disabled";
   service.differences = {{DifferenceKind::kVariable, "wlm.query_group.mode", "set", ""},
                          {DifferenceKind::kVariable, "wlm.workload_group.mode", "", "set"}};
+  ExpectPasses(RunOne("P10", world, HealthySpec(), To("3.8.0")), "");
+}
+
+TEST(P10Test, PersistentTaskThresholdsBlockOnlyTheReleasesThatRejectThem) {
+  for (const std::string task : {"create", "finish", "remove"}) {
+    const std::string name =
+        "cluster_manager.throttling.thresholds." + task + "-persistent-task.value";
+    for (const char* from : {"2.19.1", "3.5.0"}) {
+      World world = At(from);
+      world.cluster.persistent_settings[name] = "50";
+      for (const char* to : {"3.7.0", "3.8.1"}) {
+        const CheckResult result = RunOne("P10", world, HealthySpec(), To(to));
+        ExpectBlocks(result, "persistent: " + name + " (removed in 3.7.0, restored in 3.9.0)");
+        EXPECT_EQ(result.remedy,
+                  R"(PUT _cluster/settings {"persistent": {")" + name + R"(": null}})");
+      }
+      for (const char* to : {"3.6.0", "3.9.0", "3.10.1"}) {
+        EXPECT_EQ(RunOne("P10", world, HealthySpec(), To(to)).verdict, Verdict::kPass) << to;
+      }
+    }
+    EXPECT_TRUE(ClusterSettingIsRemoved(name, {3, 8, 0}));
+    EXPECT_FALSE(ClusterSettingIsRemoved(name, {3, 9, 0}));
+  }
+  World world = At("2.19.1");
+  world.cluster.persistent_settings["cluster_manager.throttling.thresholds.put-mapping.value"] =
+      "50";
   ExpectPasses(RunOne("P10", world, HealthySpec(), To("3.8.0")), "");
 }
 
