@@ -1,4 +1,4 @@
-// No breaking change of a released message, field, enum value or RPC: baseline/ has a
+// No breaking change of the control API or of stored data: baseline/ has a
 // FileDescriptorSet of each release, and what those have must still be there, the same.
 //
 // Additions are fine. CONTRIBUTING.md says how a release is added.
