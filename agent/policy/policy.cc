@@ -97,6 +97,7 @@ class Policy::Value {
   const YAML::Node& node_;
 };
 
+// DownProject allows nothing, but policy files may name it.
 const std::vector<std::string>& PolicyVerbs() {
   static const std::vector<std::string> verbs = {
       "PullImage",  "SetImage",      "RestoreFile",    "StopService",    "UpService", "DownProject",

@@ -78,9 +78,6 @@ void Fill(const rollout::RunHook& verb, pb::Verb* out) {
   hook->set_key(verb.key);
   hook->set_serving(verb.serving);
 }
-void Fill(const rollout::DownProject& verb, pb::Verb* out) {
-  *out->mutable_down_project()->mutable_timeout() = ToDuration(verb.timeout);
-}
 
 OperationState ToState(pb::OperationState state, OperationState unknown) {
   switch (state) {
@@ -167,7 +164,6 @@ void ApplyResult(const pb::OperationEnd& end, rollout::OperationEnd* out) {
     case pb::OperationEnd::kRestoreContainer:
     case pb::OperationEnd::kAwaitAnswer:
       return ApplyStartResult(end, out);
-    case pb::OperationEnd::kDownProject:
     case pb::OperationEnd::RESULT_NOT_SET:
       return;
   }

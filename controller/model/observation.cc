@@ -25,7 +25,6 @@ struct NameOfVerb {
   }
   Names operator()(const StopService&) const { return {"StopService", "the stop"}; }
   Names operator()(const UpService&) const { return {"UpService", "the start"}; }
-  Names operator()(const DownProject&) const { return {"DownProject", "the stop of the project"}; }
   Names operator()(const CopyVolume&) const { return {"CopyVolume", "the volume backup"}; }
   Names operator()(const RestoreVolume&) const {
     return {"RestoreVolume", "the restore of the volume"};

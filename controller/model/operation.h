@@ -74,10 +74,6 @@ struct UpService {
   std::string backup = {};
   bool operator==(const UpService&) const = default;
 };
-struct DownProject {
-  Millis timeout{};
-  bool operator==(const DownProject&) const = default;
-};
 // In the order of drover.agent.v1.CopyPurpose. The numbers are stored.
 enum class CopyPurpose { kBackup, kReturn, kContainer };
 // A cold copy of what a stopped service keeps at `path`; a whole one of that name stays as it is.
@@ -147,9 +143,9 @@ struct AwaitAnswer {
   Millis timeout{};
   bool operator==(const AwaitAnswer&) const = default;
 };
-using Verb = std::variant<PullImage, SetImage, RestoreFile, StopService, UpService, DownProject,
-                          CopyVolume, RestoreVolume, SetAsideVolume, RunHook, TrialStart,
-                          CompareVolume, RestoreContainer, AwaitAnswer, ReleaseBackup>;
+using Verb = std::variant<PullImage, SetImage, RestoreFile, StopService, UpService, CopyVolume,
+                          RestoreVolume, SetAsideVolume, RunHook, TrialStart, CompareVolume,
+                          RestoreContainer, AwaitAnswer, ReleaseBackup>;
 
 // Whether it leaves nothing half done if it is canceled.
 bool IsCancelable(const Verb& verb);

@@ -20,7 +20,6 @@ images: []
 # Rollbacks: RestoreVolume and SetAsideVolume, which retain a stopped container's data in its volume.
 # Removing retained data and backups: RemoveLeftover.
 # Running a temporary container for `drover rehearse`: Rehearse.
-# Not used by any command: DownProject.
 verbs: []
 
 # Container ports that the controller may connect to through this agent, for cluster files with

@@ -203,7 +203,6 @@ void Promises::OnVerb(const OperationId& id, const rollout::Verb& verb) {
     copying_ = id;
     copy_name_ = copy->name;
   }
-  if (std::holds_alternative<rollout::DownProject>(verb)) Violated("5: " + id.str() + " is a down");
   // An order from before the members served again may come late: its file is put back before a
   // start.
   const auto* set = std::get_if<rollout::SetImage>(&verb);

@@ -23,7 +23,6 @@ struct ServiceOf {
   std::string operator()(const rollout::AwaitAnswer& verb) const { return verb.service; }
   std::string operator()(const rollout::RunHook&) const { return ""; }
   std::string operator()(const rollout::RestoreFile&) const { return ""; }
-  std::string operator()(const rollout::DownProject&) const { return ""; }
 };
 
 OperationEnd Failed(rollout::OperationErrorCode error, const std::string& message) {
@@ -104,7 +103,6 @@ struct SimCompanion::Verbs {
   }
   OperationEnd operator()(const rollout::RunHook&) { return {}; }
   OperationEnd operator()(const rollout::RestoreFile&) { return {}; }
-  OperationEnd operator()(const rollout::DownProject&) { return {}; }
 };
 
 OperationEnd SimCompanion::Act(const rollout::Verb& verb) { return std::visit(Verbs{*this}, verb); }

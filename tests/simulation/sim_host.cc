@@ -192,9 +192,6 @@ struct SimHost::Verbs {
   OperationEnd operator()(const rollout::RunHook&) {
     return Failed(OperationErrorCode::kPolicyDenied, "the simulated policy has no such hook");
   }
-  OperationEnd operator()(const rollout::DownProject&) {
-    return Failed(OperationErrorCode::kUnsupportedVerb, "the simulated policy forbids it");
-  }
 };
 
 OperationEnd SimHost::Pull(const std::string& image) {

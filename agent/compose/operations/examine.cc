@@ -89,8 +89,6 @@ StatusOr<v1::OperationEnd> OperationRunner::DispatchExamine(const v1::StartOpera
       return parts_.stops->ExamineStop(verb.stop_service(), prepared, started_at);
     case v1::Verb::kUpService:
       return parts_.starts->ExamineUp(verb.up_service(), prepared, started_at);
-    case v1::Verb::kDownProject:
-      return StopOperations::ExamineDown(order, prepared);
     default:
       return VerbError(v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB,
                        "The agent does not support this operation");

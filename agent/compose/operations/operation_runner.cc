@@ -63,8 +63,6 @@ StatusOr<v1::OperationEnd> OperationRunner::Dispatch(const Job& job, const Prepa
       return parts_.starts->Up(job, prepared);
     case v1::Verb::kStartFormer:
       return parts_.starts->StartFormer(job, prepared);
-    case v1::Verb::kDownProject:
-      return parts_.stops->Down(job, prepared);
     case v1::Verb::kCopyVolume:
       return parts_.volumes->Copy(job, prepared);
     case v1::Verb::kRestoreVolume:

@@ -43,13 +43,6 @@ std::optional<Named> NamedBy(const v1::Verb& verb) {
       return Named{"UpService", verb.up_service().service(), {}, {}};
     case v1::Verb::kStartFormer:
       return Named{"UpService", verb.start_former().service(), {}, {}};
-    case v1::Verb::kDownProject:
-      return Named{"DownProject",
-                   {},
-                   {},
-                   verb.down_project().has_timeout()
-                       ? std::optional<Millis>(ToMillis(verb.down_project().timeout()))
-                       : std::nullopt};
     case v1::Verb::kCopyVolume:
       return Named{"CopyVolume", verb.copy_volume().service(), {}, {}};
     case v1::Verb::kRestoreVolume:

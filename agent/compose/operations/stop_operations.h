@@ -1,4 +1,4 @@
-// StopService and DownProject (verb_service.cc).
+// StopService (verb_service.cc).
 #ifndef DROVER_AGENT_COMPOSE_OPERATIONS_STOP_OPERATIONS_H_
 #define DROVER_AGENT_COMPOSE_OPERATIONS_STOP_OPERATIONS_H_
 
@@ -38,10 +38,6 @@ class StopOperations {
   StatusOr<v1::OperationEnd> Stop(const Job& job, const Prepared& prepared);
   StatusOr<v1::OperationEnd> ExamineStop(const v1::StopService& verb, const Prepared& prepared,
                                          Time started_at);
-
-  StatusOr<v1::OperationEnd> Down(const Job& job, const Prepared& prepared);
-  static StatusOr<v1::OperationEnd> ExamineDown(const v1::StartOperation& order,
-                                                const Prepared& prepared);
 
  private:
   // The request's timeout, or the service's stop_grace_period if that is longer.

@@ -19,9 +19,7 @@ bool Runs(const std::string& state) {
 }
 
 // Rounded up: a process is never given less time than asked for.
-int64_t Seconds(bool given, const google::protobuf::Duration& duration) {
-  return given ? (ToMillis(duration).count() + 999) / 1000 : -1;
-}
+int64_t Seconds(Millis duration) { return (duration.count() + 999) / 1000; }
 
 Status StartedAgain(const std::string& stop, const ContainerDetail& container,
                     const std::vector<std::string>& output) {
@@ -143,8 +141,7 @@ StatusOr<v1::OperationEnd> StopOperations::Stop(const Job& job, const Prepared& 
   // Not at all where the system has no thread to spare.
   const std::future<void> beside = std::async([&] { parts_.files->ForeseeImage(job, prepared); });
   SignalRelay relay(parts_.engine, found->id, verb.process(), parts_.terminate);
-  const int64_t seconds =
-      verb.has_timeout() ? Seconds(true, ToDuration(StopTime(job, prepared))) : -1;
+  const int64_t seconds = verb.has_timeout() ? Seconds(StopTime(job, prepared)) : -1;
   const bool has_hooks = HasHooks(prepared.files, verb.service(), "pre_stop");
   bool by_engine = verb.by_engine() || (has_hooks && CannotRunHooks(verb, found->id));
   if (!by_engine) {
@@ -167,28 +164,6 @@ StatusOr<v1::OperationEnd> StopOperations::Stop(const Job& job, const Prepared& 
   return end;
 }
 
-StatusOr<v1::OperationEnd> StopOperations::Down(const Job& job, const Prepared& prepared) {
-  const v1::DownProject& verb = job.order.verb().down_project();
-  const auto count = [&job](const HostScan& scan) {
-    return std::count_if(scan.containers.begin(), scan.containers.end(),
-                         [&job](const ContainerSummary& container) {
-                           return Label(container.labels, kProjectLabel) == job.order.project();
-                         });
-  };
-  RunOptions options = OptionsOf(job);
-  options.on_line = TellingLines(job.progress);
-  const StatusOr<CommandResult> result =
-      parts_.compose->Down(prepared.place, Seconds(verb.has_timeout(), verb.timeout()), options);
-  DROVER_RETURN_IF_ERROR(
-      parts_.guarded->FailureOf("compose down for " + job.order.project(), result));
-  const HostScan after = parts_.catalog->Scan();
-  DROVER_RETURN_IF_ERROR(after.engine);
-  v1::OperationEnd end = Succeeded();
-  end.mutable_down_project()->set_removed_containers(
-      static_cast<int32_t>(count(prepared.scan) - count(after)));
-  return end;
-}
-
 StatusOr<v1::OperationEnd> StopOperations::ExamineStop(const v1::StopService& verb,
                                                        const Prepared& prepared, Time started_at) {
   v1::OperationEnd end = Succeeded();
@@ -207,18 +182,6 @@ StatusOr<v1::OperationEnd> StopOperations::ExamineStop(const v1::StopService& ve
   end.mutable_stop_service()->set_container_id(container.id);
   end.mutable_stop_service()->set_exit_code(container.exit_code);
   end.mutable_stop_service()->set_was_stopped(true);
-  return end;
-}
-
-StatusOr<v1::OperationEnd> StopOperations::ExamineDown(const v1::StartOperation& order,
-                                                       const Prepared& prepared) {
-  const bool any = std::any_of(prepared.scan.containers.begin(), prepared.scan.containers.end(),
-                               [&order](const ContainerSummary& container) {
-                                 return Label(container.labels, kProjectLabel) == order.project();
-                               });
-  if (any) return Interrupted();
-  v1::OperationEnd end = Succeeded();
-  end.mutable_down_project();
   return end;
 }
 

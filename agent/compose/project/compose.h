@@ -59,9 +59,6 @@ class Compose {
                                      const RunOptions& options) = 0;
   // The command line with which a person does the same as Up, without the service. Runs nothing.
   virtual StatusOr<std::vector<std::string>> UpCommand(const ProjectPlace& project) = 0;
-  // Never with volumes.
-  virtual StatusOr<CommandResult> Down(const ProjectPlace& project, int64_t timeout_seconds,
-                                       const RunOptions& options) = 0;
   // `docker pull`, with the credentials of the CLI's configuration. An empty `platform` is the
   // host's own.
   virtual StatusOr<CommandResult> Pull(const std::string& image, const std::string& platform,

@@ -239,14 +239,6 @@ StatusOr<std::vector<std::string>> ComposeCli::UpCommand(const ProjectPlace& pro
   return CommandLine(project, spelling, UpVerb(spelling, /*pull=*/false));
 }
 
-StatusOr<CommandResult> ComposeCli::Down(const ProjectPlace& project, int64_t timeout_seconds,
-                                         const RunOptions& options) {
-  DROVER_ASSIGN_OR_RETURN(const ComposeSpelling spelling, Choose(project));
-  std::vector<std::string> verb = {"down"};
-  if (timeout_seconds >= 0) verb.insert(verb.end(), {"-t", std::to_string(timeout_seconds)});
-  return Run(project, spelling, verb, options);
-}
-
 StatusOr<CommandResult> ComposeCli::Pull(const std::string& image, const std::string& platform,
                                          const RunOptions& options) {
   Command command = DockerCommand({"docker", "pull"}, engine_socket_);

@@ -29,8 +29,6 @@ class ComposeCli final : public Compose {
   StatusOr<CommandResult> Up(const ProjectPlace& project, const UpRequest& request,
                              const RunOptions& options) override;
   StatusOr<std::vector<std::string>> UpCommand(const ProjectPlace& project) override;
-  StatusOr<CommandResult> Down(const ProjectPlace& project, int64_t timeout_seconds,
-                               const RunOptions& options) override;
   StatusOr<CommandResult> Pull(const std::string& image, const std::string& platform,
                                const RunOptions& options) override;
 

@@ -38,10 +38,9 @@ inline constexpr auto kCases<rollout::Action> = [] {
 template <>
 inline constexpr auto kCases<rollout::Verb> = [] {
   using enum v1::StartOperation::VerbCase;
-  return std::array{kPullImage,        kSetImage,    kRestoreFile,  kStopService,
-                    kUpService,        kDownProject, kCopyVolume,   kRestoreVolume,
-                    kSetAsideVolume,   kRunHook,     kTrialStart,   kCompareVolume,
-                    kRestoreContainer, kAwaitAnswer, kReleaseBackup};
+  return std::array{kPullImage,     kSetImage,         kRestoreFile,    kStopService,  kUpService,
+                    kCopyVolume,    kRestoreVolume,    kSetAsideVolume, kRunHook,      kTrialStart,
+                    kCompareVolume, kRestoreContainer, kAwaitAnswer,    kReleaseBackup};
 }();
 
 template <>

@@ -408,7 +408,6 @@ struct Model {
       member.running = member.boot == Boot::kJoins;
       member.running_version = version;
     }
-    void operator()(const DownProject&) { member.running = false; }
     void operator()(const RunHook&) {}
     void operator()(const TrialStart&) { end->trial.outcome = TrialOutcome::kStarted; }
     void operator()(const CompareVolume&) {}

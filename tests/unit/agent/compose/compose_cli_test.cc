@@ -45,7 +45,6 @@ std::vector<std::string> AllVerbs(const std::string& plugin, const std::string& 
   EXPECT_TRUE(compose.Stop(place, "os1", -1, "", {}).ok());
   EXPECT_TRUE(compose.Up(place, {"os1", false, true}, {}).ok());
   EXPECT_TRUE(compose.Up(place, {"os1", true, true}, {}).ok());
-  EXPECT_TRUE(compose.Down(place, 5, {}).ok());
   for (const Command& command : runner.commands()) {
     // `config` needs no Engine.
     const bool config = std::ranges::count(command.argv, "config") > 0;
@@ -64,22 +63,20 @@ TEST(ComposeCli, GoldenCommandsOfThePlugin) {
   const std::string head =
       "docker compose --project-directory /srv/lab -p lab -f /srv/lab/compose.yaml -f "
       "/srv/lab/more.yaml ";
-  EXPECT_THAT(
-      AllVerbs("2.26.1", "", Place()),
-      ElementsAre(head + "config --format json", head + "stop -t 30 os1", head + "stop os1",
-                  head + "up -d --no-deps --no-build os1",
-                  head + "up -d --no-deps --no-build --force-recreate os1", head + "down -t 5"));
+  EXPECT_THAT(AllVerbs("2.26.1", "", Place()),
+              ElementsAre(head + "config --format json", head + "stop -t 30 os1", head + "stop os1",
+                          head + "up -d --no-deps --no-build os1",
+                          head + "up -d --no-deps --no-build --force-recreate os1"));
 }
 
 TEST(ComposeCli, GoldenCommandsOfV1) {
   const std::string head =
       "docker-compose --project-directory /srv/lab -p lab -f /srv/lab/compose.yaml -f "
       "/srv/lab/more.yaml ";
-  EXPECT_THAT(
-      AllVerbs("", "1.29.2", Place()),
-      ElementsAre(head + "config", head + "stop -t 30 os1", head + "stop os1",
-                  head + "up -d --no-deps --no-build os1",
-                  head + "up -d --no-deps --no-build --force-recreate os1", head + "down -t 5"));
+  EXPECT_THAT(AllVerbs("", "1.29.2", Place()),
+              ElementsAre(head + "config", head + "stop -t 30 os1", head + "stop os1",
+                          head + "up -d --no-deps --no-build os1",
+                          head + "up -d --no-deps --no-build --force-recreate os1"));
 }
 
 TEST(ComposeCli, StandaloneV2SpeaksLikeThePlugin) {

@@ -12,7 +12,7 @@ class Examine : public HostTest {
     const v1::OperationEnd end = verbs_->Examine(order, begun_);
     EXPECT_EQ(end.started_at().seconds(), ToUnixMillis(begun_) / 1000);
     // Nothing is ever run again.
-    EXPECT_EQ(Called("stop") + Called("up") + Called("down"), 0u);
+    EXPECT_EQ(Called("stop") + Called("up"), 0u);
     return end;
   }
   v1::OperationState State(const v1::StartOperation& order) { return Look(order).state(); }
@@ -126,12 +126,6 @@ TEST_F(Examine, Up) {
   EXPECT_TRUE(Look(UpOrder(true)).up_service().recreated());
   engine_.containers[0].state = "exited";
   EXPECT_EQ(State(UpOrder()), v1::OPERATION_STATE_INTERRUPTED);
-}
-
-TEST_F(Examine, Down) {
-  EXPECT_EQ(State(DownOrder()), v1::OPERATION_STATE_INTERRUPTED);
-  engine_.containers.clear();
-  EXPECT_EQ(State(DownOrder()), v1::OPERATION_STATE_SUCCEEDED);
 }
 
 TEST_F(Examine, WithoutAnEngineNothingIsKnown) {

@@ -102,11 +102,6 @@ class HostTest : public testing::Test {
     order.mutable_verb()->mutable_up_service()->set_recreate(recreate);
     return order;
   }
-  v1::StartOperation DownOrder() {
-    v1::StartOperation order = Order();
-    order.mutable_verb()->mutable_down_project();
-    return order;
-  }
 
   v1::StartOperation CopyOrder() {
     v1::StartOperation order = Order("r/m/copy/1");

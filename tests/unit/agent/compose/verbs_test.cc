@@ -265,15 +265,5 @@ TEST_F(Verbs, FailsWhereTheNewContainerDoesNotRun) {
   EXPECT_THAT(end.error().message(), HasSubstr("exit code 3"));
 }
 
-TEST_F(Verbs, TakesTheProjectDownButNeverItsVolumes) {
-  const v1::OperationEnd end = Run(DownOrder());
-  ASSERT_EQ(end.state(), v1::OPERATION_STATE_SUCCEEDED) << end.error().message();
-  EXPECT_EQ(end.down_project().removed_containers(), 1);
-  for (const std::string& line : runner_.lines()) {
-    EXPECT_EQ(line.find(" -v"), std::string::npos) << line;
-    EXPECT_EQ(line.find("--volumes"), std::string::npos) << line;
-  }
-}
-
 }  // namespace
 }  // namespace drover::agent
