@@ -153,16 +153,6 @@ StatusOr<fleet::GatewayOptions> TakeEpoch(store::EpochStore& epochs, bool take_o
   return options;
 }
 
-std::vector<std::string> HostsWithOlderAgents(fleet::Gateway& gateway) {
-  std::vector<std::string> names;
-  for (const rollout::HostView& host : gateway.Hosts()) {
-    if (host.connected && std::ranges::count(host.capabilities, rpc::kFollowsLeader) == 0) {
-      names.push_back(host.name);
-    }
-  }
-  return names;
-}
-
 // Everything that runs, in the order it is made; destroyed in the reverse.
 struct Controller {
   config::Config config;
@@ -327,8 +317,7 @@ Status Controller::Build() {
 Status Controller::Serve() {
   if (standby) {
     standby->peers().SetObstacles([this] {
-      return lifecycle::Peers::Obstacles{coordinator->RunningJobs(), HostsWithOlderAgents(*gateway),
-                                         CommitProblem()};
+      return lifecycle::Peers::Obstacles{coordinator->RunningJobs(), CommitProblem()};
     });
     DROVER_RETURN_IF_ERROR(standby->front().Lead(gateway->service(), control->Services()));
     standby->peers().TellAgents([this](const auto& all) { gateway->SetControllers(all); });

@@ -123,10 +123,7 @@ StatusOr<JoinResult> RepeatJoin(const HostIdentity& present, const HostIdentity&
                             present.host_id + "): to re-enroll it, add --force");
   }
   // Not an error: a host that joins at each boot has to start while the controller is down.
-  return JoinResult{present, true,
-                    Unavailable(status.code() == StatusCode::kUnimplemented
-                                    ? "the controller is older than this agent"
-                                    : ExplainFailure(status, present.controller).text)};
+  return JoinResult{present, true, Unavailable(ExplainFailure(status, present.controller).text)};
 }
 
 // The key and signing request of a join. They are on disk until the identity is, because the

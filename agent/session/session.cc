@@ -7,6 +7,7 @@
 #include "agent/session/failure.h"
 #include "agent/session/renewal.h"
 #include "common/base/log.h"
+#include "common/base/protocol.h"
 #include "common/crypto/crypto.h"
 #include "common/rpc/addresses.h"
 #include "common/rpc/channel.h"
@@ -223,7 +224,13 @@ bool Session::RenewIfDue(const std::shared_ptr<grpc::Channel>& channel,
 v1::Hello Session::MakeHello(const HostIdentity& identity) {
   v1::Hello hello;
   parts_.verbs->FillHello(&hello);
-  hello.add_capabilities(rpc::kFollowsLeader);
+  hello.set_protocol(kProtocol);
+  // The control API shows these names, and a controller without a protocol number plans by them.
+  for (const char* name :
+       {"configured-volumes", "container-comparison", "follows-leader", "guarded-recreate", "hooks",
+        "isolated-rehearsal", "linked-backups", "local-images", "move-data", "node-return",
+        "rehearsal-copy", "retained-copy", "retained-restore", "start-checks", "tunnels"})
+    hello.add_capabilities(name);
   hello.set_host_name(identity.host_name);
   hello.set_agent_version(options_.agent_version);
   hello.set_boot_id(options_.boot_id);

@@ -60,6 +60,12 @@ std::string UpdateCluster(const std::string& cluster) {
   return CommandOn("host add --cluster", cluster);
 }
 
+std::string UpdateAgents(const std::vector<std::string>& hosts) {
+  std::string command = "drover host add";
+  for (const std::string& host : hosts) command += " " + ShellWord(host);
+  return command;
+}
+
 std::string RevokeHost(const std::string& host) { return CommandOn("host revoke", host); }
 
 std::string KeepWrites(const std::string& cluster) { return Rollback(cluster) + " --keep-writes"; }

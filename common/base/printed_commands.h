@@ -34,9 +34,10 @@ std::string RollbackOf(const std::string& id);
 std::string Log(const std::string& host, const std::string& project, const std::string& service,
                 int lines = 200);
 
-// Single-host mode lacks these two. The first updates the password, the admin certificate and the
+// Single-host mode lacks these three. The first updates the password, the admin certificate and the
 // nodes of a cluster.
 std::string UpdateCluster(const std::string& cluster);
+std::string UpdateAgents(const std::vector<std::string>& hosts);
 std::string RevokeHost(const std::string& host);
 // Completes "If the host is gone for good, …".
 std::string KeepWrites(const std::string& cluster);

@@ -25,7 +25,7 @@ struct ContainerFacts {
   bool oom_killed = false;
   bool health_check_fails = false;
   Millis age{};      // of the present run
-  NodeRun run = {};  // an older agent reports none of this
+  NodeRun run = {};  // empty unless the container looks like a node to its agent
   std::string health_output = {};
 };
 

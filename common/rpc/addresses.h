@@ -7,9 +7,6 @@
 
 namespace drover::rpc {
 
-// The capability of an agent that learns the controllers' addresses from Welcome.
-inline constexpr char kFollowsLeader[] = "follows-leader";
-
 // Without blanks around them, and without empty ones.
 std::vector<std::string> SplitAddresses(const std::string& addresses);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/base/protocol.h"
 #include "controller/api/hosts/fleet_service.h"
 #include "controller/api/server/unary.h"
 
@@ -121,6 +122,7 @@ Handler AccessService::GetCaller() {
       [this](const Caller& caller, const auto&, auto* answer) {
         answer->set_name(caller.Person());
         answer->set_role(Shown(caller.role));
+        answer->set_protocol(kProtocol);
         answer->set_fleet(parts_.fleet->FleetName());
         ToProto(parts_.clock->Now(), answer->mutable_now());
         for (const auto& [rpc, role] : RequiredRoles()) {

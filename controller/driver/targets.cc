@@ -292,7 +292,7 @@ class TargetLookup {
       if (const auto version = rollout::VersionInImage(view)) return *version;
       why = view.error + view.not_found;
     }
-    if (why.empty()) why = "it has no OpenSearch in a known directory, or the agent is too old";
+    if (why.empty()) why = "it has no OpenSearch in a known directory";
     return FailedPrecondition("cannot read the OpenSearch version of " + image + " on " +
                               member.host + ": " + why +
                               ". Check the tag, or give both --image and, as --to, the "

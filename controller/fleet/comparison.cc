@@ -1,6 +1,5 @@
 #include "controller/fleet/comparison.h"
 #include "common/rpc/proto_time.h"
-#include "controller/fleet/agent_facts.h"
 #include "controller/rollout/checks/layer_rules.h"
 
 namespace drover::fleet {
@@ -40,7 +39,7 @@ void AskForComparison(const std::vector<std::string>& services, agent::v1::Inspe
 void ReadComparison(const agent::v1::Service& service, rollout::ServiceView* view) {
   for (const agent::v1::Difference& one : service.differences()) {
     view->differences.push_back({ToKind(one.kind()), one.name(), one.now(), one.next(), one.loss(),
-                                 one.fix(), IsUnusedFile(one)});
+                                 one.fix(), one.unused_file()});
   }
   view->image_variable = service.image_variable();
   if (!service.has_comparison()) return;

@@ -1,8 +1,6 @@
 #include "controller/fleet/convert.h"
 
 #include <utility>
-#include "common/base/capabilities.h"
-#include "controller/fleet/agent_facts.h"
 #include "controller/fleet/agents.h"
 #include "controller/fleet/comparison.h"
 #include "controller/fleet/convert_start.h"
@@ -372,7 +370,7 @@ rollout::ProjectView FromProto(const pb::Project& project, Millis clock_offset) 
   }
   view.error = project.error();
   view.denials.assign(project.denials().begin(), project.denials().end());
-  view.denied_by_policy = IsDeniedByPolicy(project);
+  view.denied_by_policy = project.denied_by_policy();
   for (const pb::Image& image : project.images()) view.images.push_back(ToView(image));
   for (const pb::ImageEdit& edit : project.edits()) view.edits.push_back(ToEdit(edit));
   return view;
@@ -388,10 +386,7 @@ void ApplyHello(const pb::Hello& hello, rollout::HostView* view) {
   view->agent_version = hello.agent_version();
   view->boot_id = hello.boot_id();
   view->capabilities = {hello.capabilities().begin(), hello.capabilities().end()};
-  // Of the released agents that announce nothing, the one with the guard also reports its policy.
-  if (view->capabilities.empty() && !hello.report().policy_summary().empty()) {
-    view->capabilities.insert(capability::kGuardedRecreate);
-  }
+  view->protocol = hello.protocol();
   ApplyVersions(hello, view);
   view->policy_summary.assign(hello.policy_summary().begin(), hello.policy_summary().end());
 }

@@ -24,7 +24,7 @@ struct Leftover {
   bool missing = false;    // only its record is left
   bool temporary = false;  // for the return of one node
   bool pulled = false;     // an image that the agent pulled and that no container uses
-  // Of a volume backup; 0 from older agents.
+  // Of a volume backup.
   uint64_t disk_total_bytes = 0, disk_free_bytes = 0;
   uint64_t shared_bytes = 0;  // with the data
 };

@@ -31,8 +31,8 @@ class ProcessSearch {
   virtual ~ProcessSearch() = default;
 
   // Processes in the host's running containers whose arguments hold `text`, and their projects with
-  // the values of these variables. `done` is called once, from another thread; UNIMPLEMENTED where
-  // the agent is too old, UNAVAILABLE where it is away.
+  // the values of these variables. `done` is called once, from another thread; UNAVAILABLE where
+  // the agent is away.
   virtual void FindProcesses(const std::string& host, const std::string& text,
                              const std::vector<std::string>& environment_keys, Millis timeout,
                              std::function<void(StatusOr<FoundProcesses>)> done) = 0;

@@ -20,7 +20,6 @@ struct RehearsalCopy {
   double max_used_percent = 100;
   uint64_t min_free_bytes = 0;
   bool full_copy = false;
-  // These need capability::kRetainedCopy.
   std::string retained = {}, bootstrap_home = {};
 };
 
@@ -34,11 +33,9 @@ struct RehearsalOrder {
   uint64_t memory_bytes = 0;
   int port = 0;
   Millis lease{};  // not asked about for so long, the host removes it by itself
-  // These need capability::kRehearsalCopy.
   std::optional<RehearsalCopy> copy = std::nullopt;
   bool current = false;  // it runs the member's image
   uint32_t round = 0;    // a higher one replaces the container, and keeps the copy
-  // These need capability::kIsolatedRehearsal.
   bool no_network = false;
   std::vector<std::string> settings_files = {};  // paths in the container
   std::map<std::string, std::string> settings = {};

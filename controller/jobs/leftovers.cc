@@ -14,6 +14,7 @@
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/jobs/rehearsal/rehearsal_host.h"
+#include "controller/model/agent_protocol.h"
 #include "controller/model/rehearsal_container.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/rollback/backup_retention.h"
@@ -239,6 +240,8 @@ Status CheckRequest(const pb::RemoveLeftoverRequest& request) {
 }
 
 StatusOr<fleet::Leftover> Remove(const Parts& parts, const pb::RemoveLeftoverRequest& request) {
+  if (const std::optional<rollout::HostView> host = parts.agents->Host(request.host()))
+    DROVER_RETURN_IF_ERROR(rollout::CheckProtocol({&*host}));
   fleet::Leftover which{
       .project = request.project(), .service = request.service(), .name = request.name()};
   which.kind = request.kind() == pb::LEFTOVER_KIND_KEPT_VOLUME ? fleet::LeftoverKind::kKeptVolume

@@ -54,13 +54,7 @@ Status CheckObstacles(const Peers::Obstacles& obstacles) {
     return FailedPrecondition("a hand-over would end " + Joined(obstacles.jobs, ", ") +
                               ". Wait until that has finished, or add --force");
   }
-  const std::vector<std::string>& hosts = obstacles.hosts_with_older_agents;
-  if (hosts.empty()) return OkStatus();
-  return FailedPrecondition(
-      "a hand-over would disconnect " + hosts.front() +
-      (hosts.size() > 1 ? " and " + std::to_string(hosts.size() - 1) + " more" : "") +
-      ": agents of older releases know only this controller. Upgrade drover-agent there, or add "
-      "--force");
+  return OkStatus();
 }
 
 }  // namespace

@@ -44,7 +44,6 @@ class Peers final : public jobs::Controllers {
   // What a hand-over would harm.
   struct Obstacles {
     std::vector<std::string> jobs;
-    std::vector<std::string> hosts_with_older_agents;
     std::string commit_problem;
   };
   void SetObstacles(std::function<Obstacles()> obstacles) { obstacles_ = std::move(obstacles); }

@@ -16,7 +16,7 @@ enum class AccessFault : uint8_t {
   kAgentUnreachable,  // so it is not known whether its policy allows a tunnel
   kCertificate,
   kClientCertificate,  // the nodes refuse Drover's
-  kNoTunnel,           // refused by the host's policy, an old agent or a missing route
+  kNoTunnel,           // refused by the host's policy, or by a missing route
   kNoManager,          // 503, because no cluster manager is elected
   kOverloaded,         // 429 from a circuit breaker
   kPermission,         // 403

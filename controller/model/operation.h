@@ -242,7 +242,7 @@ struct OperationEnd {
   bool skipped_hooks = false;
   std::vector<std::string> differences = {};
   bool nothing_moved = false;             // a RestoreVolume or SetAsideVolume that failed
-  health::DashboardsRun dashboards = {};  // AwaitAnswer; not from older agents
+  health::DashboardsRun dashboards = {};  // AwaitAnswer
   bool operator==(const OperationEnd&) const = default;
 };
 
@@ -256,8 +256,8 @@ struct OperationProgress {
 struct MountView {
   std::string type, name, source, destination;
   bool anonymous = false;
-  bool read_only = false;  // agents of before do not say so
-  uint64_t device = 0;     // the file system of `source`; 0 if it is unknown
+  bool read_only = false;
+  uint64_t device = 0;  // the file system of `source`; 0 if it is unknown
 };
 
 struct ContainerView {
@@ -282,9 +282,9 @@ struct ContainerView {
   std::vector<Process> processes;
   std::vector<std::string> addresses = {};  // in its networks
   bool host_network = false;
-  std::optional<health::NodeRun> run = std::nullopt;               // older agents do not report it
+  std::optional<health::NodeRun> run = std::nullopt;               // if it looks like a node
   std::string health_output = {};                                  // of a health check that fails
-  std::optional<health::DashboardsRun> dashboards = std::nullopt;  // like `run`
+  std::optional<health::DashboardsRun> dashboards = std::nullopt;  // if it looks like Dashboards
 };
 
 // "HOST/PROJECT/SERVICE" → its container as last reported, or no value if it has none. A service is
@@ -303,7 +303,7 @@ struct ImageView {
   // Of one that is not on the host: what its registry says of it.
   std::string digest = {};     // empty: not known
   std::string not_found = {};  // that there is none, in its words
-  std::string id = {};         // of one that is present; older agents do not report it
+  std::string id = {};         // of one that is present
 };
 
 // What would give a service another image.
@@ -363,18 +363,17 @@ struct ServiceView {
   // Set if `differences` covers the whole container.
   std::optional<ContainerComparison> comparison = std::nullopt;
   std::string image_variable = {};  // no file sets it: `image` has its value from the container
-  std::string image_id =
-      {};              // of `image` on the host; empty if it is not there, or from an older agent
-  bool built = false;  // it has `build:`
+  std::string image_id = {};        // of `image` on the host; empty if it is not there
+  bool built = false;               // it has `build:`
   std::shared_ptr<const NodeFacts> node = {};  // only if a repair asks
-  // The values in the container, where they differ from `environment`. Not from older agents.
+  // The values in the container, where they differ from `environment`.
   std::map<std::string, std::string> running_environment = {};
-  // These two are only for a plan, and not from older agents.
+  // These two are only for a plan.
   std::string return_obstacle = {};  // why its container could not be created again
   std::optional<BackupEstimate> backup = std::nullopt;
   // Why its data could not be restored or set aside; empty if it could. No value: not checked.
   std::optional<std::string> restore_obstacle = std::nullopt;
-  // These two are described in drover.agent.v1.Service. Not from older agents.
+  // These two are described in drover.agent.v1.Service.
   std::map<std::string, std::string> depends_on = {};
   std::vector<std::string> compose = {};
   std::vector<PathFault> path_faults = {};
@@ -393,7 +392,7 @@ struct ProjectView {
   bool denied_by_policy = false;      // the first denial can be lifted in the policy file
 
   const ServiceView* Service(const std::string& service) const;
-  // Null where it was not asked for, or by an agent of before that answer.
+  // Null where it was not asked for.
   const ImageEdit* Edit(const std::string& service, const std::string& image) const;
 };
 
@@ -431,7 +430,8 @@ struct HostView {
   uint64_t memory_available_bytes = 0;                 // 0: not known
   Millis clock_offset{};                               // the host's clock less the controller's
   std::optional<Time> last_seen, connected_since;
-  std::set<std::string> capabilities = {};       // common/base/capabilities.h
+  uint32_t protocol = 0;                         // see agent_protocol.h
+  std::set<std::string> capabilities = {};       // only shown
   std::string boot_id = {};                      // empty: not known
   std::optional<Time> booted_at = std::nullopt;  // by the controller's clock
   std::map<std::string, HookView> hooks = {}, actions = {};

@@ -260,6 +260,7 @@ void Owner::JudgeWatching() {
 }
 
 void Owner::Heal() {
+  site.older_agents.clear();
   for (SimHost& host : site.hosts) {
     drover.hosts().SetReachable(host.name(), true);
     std::erase_if(host.faulty_builds,

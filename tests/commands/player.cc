@@ -148,6 +148,8 @@ class Player {
       host.UpByHand(words[2]);
     } else if (verb == "edit" && words.size() == 3) {
       host.EditByHand(words[2]);
+    } else if (verb == "outdate") {
+      site_.older_agents.insert(host.name());
     } else if (verb == "lose") {
       owner_.drover.hosts().SetReachable(host.name(), false);
     } else {

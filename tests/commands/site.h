@@ -55,7 +55,8 @@ class Site {
   std::deque<SimHost> hosts;
 
   int other_files = 2;  // on each disk
-  bool can_return = true, has_old_agent = false;
+  bool can_return = true;
+  std::set<std::string> older_agents;  // their hosts
   bool is_repository_readable = true;
   std::string busy_index;  // a client writes to it before each step that fills a new cluster
   std::function<void(Document)> on_shipped;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/capabilities.h"
+#include "common/base/protocol.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::commands {
@@ -194,8 +194,7 @@ std::optional<rollout::HostView> SiteHosts::Host(const std::string& name) {
   host.name = name;
   host.known = true;
   host.connected = link.reachable;
-  host.capabilities = {std::begin(capability::kAll), std::end(capability::kAll)};
-  if (link.site->has_old_agent) host.capabilities.erase(capability::kStartChecks);
+  host.protocol = link.site->older_agents.contains(name) ? kProtocol - 1 : kProtocol;
   host.compose_versions = {"docker compose 2.26.1"};
   host.disks = {{"/var/lib/docker", 1000 * kGigabyte, 500 * kGigabyte, true}};
   host.kernel_settings = {{"vm.max_map_count", "262144"}};

@@ -53,12 +53,19 @@ TEST_F(NightTest, RefusesPendingEditsUnlessTheyAreAccepted) {
 TEST_F(NightTest, StopsNoNodeWithoutATrialAndAReturn) {
   Publish(Defect::kTrialTimesOut);
   Expect(2, "--waive T1");
-  site_.world.has_old_agent = true;
-  Expect(2, "upgrade drover-agent on alpha1; to accept it: --waive T1");
   site_.world.can_return = false;
   Expect(2, "--waive U2");
   EXPECT_EQ(node_.stopped_at(), Time());
   Expect(0, "ok: ", "--waive U2 --waive T1 --reason known");
+}
+
+TEST_F(NightTest, NoWaiverAdmitsAnOlderAgent) {
+  Publish();
+  site_.world.older_agents = {node_.name()};
+  Expect(2, "drover host add alpha1", "--waive U2 --waive T1 --reason known");
+  EXPECT_EQ(node_.stopped_at(), Time());
+  site_.world.older_agents.clear();
+  Expect(0, "ok: ");
 }
 
 TEST_F(NightTest, ReportsAFileThatNamesTheOldVersionAgain) {

@@ -405,10 +405,10 @@ TEST(HandOver, ChecksObstaclesIfTheStandbyStartedAfterTheLastPoll) {
   const char* const program = "drover-controller";
   const lifecycle::Restarter restarter(1, &program);
   lifecycle::Peers leader(options, "127.0.0.1:1", {}, restarter);
-  leader.SetObstacles([] { return lifecycle::Peers::Obstacles{{}, {"h1"}, ""}; });
+  leader.SetObstacles([] { return lifecycle::Peers::Obstacles{{"a reindex"}, ""}; });
   ASSERT_TRUE(store::Roster(options).Report({"127.0.0.1:2", "test", ""}).ok());
 
-  EXPECT_THAT(Message(leader.ChooseSuccessor({}).status()), HasSubstr("would disconnect h1"));
+  EXPECT_THAT(Message(leader.ChooseSuccessor({}).status()), HasSubstr("would end a reindex"));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // What a simulated controller sees of hosts and cluster.
-#include "common/base/capabilities.h"
+#include "common/base/protocol.h"
 #include "controller/driver/open_times.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/match.h"
@@ -72,10 +72,7 @@ rollout::World SimReach::Observe(bool with_hosts, bool assume_connected) {
       view.name = host->name();
       view.known = true;
       view.connected = assume_connected || AllConnected(host->name());
-      view.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison,
-                           capability::kLocalImages,     capability::kHooks,
-                           capability::kStartChecks,     capability::kLinkedBackups,
-                           capability::kNodeReturn,      capability::kRetainedRestore};
+      view.protocol = kProtocol;
       view.hooks = {{"silence", {Millis(20'000), true}},
                     {"lb", {Millis(20'000), true}},
                     {"smoke", {Millis(20'000)}}};

@@ -66,7 +66,7 @@ void NoteUnusedOverride(const ProjectPlace& place, v1::Service* service) {
   difference.set_kind(v1::DIFFERENCE_KIND_SETTING);
   difference.set_name(ValidUtf8(files[1]));
   difference.set_unused_file(true);
-  difference.set_now("not applied");  // an older controller relies on these words
+  difference.set_now("not applied");
   difference.set_next("not applied or edited, but a plain docker compose up would apply it");
 }
 

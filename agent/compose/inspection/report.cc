@@ -12,7 +12,6 @@
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/image_store.h"
-#include "common/base/capabilities.h"
 #include "common/base/files.h"
 #include "common/base/words.h"
 #include "common/health/dashboards_image.h"
@@ -286,7 +285,6 @@ v1::HostReport HostReporter::Report() {
 }
 
 void HostReporter::FillHello(v1::Hello* hello) {
-  for (const char* name : capability::kAll) hello->add_capabilities(name);
   AddVersions(hello);
   for (const std::string& line : parts_.policy->Current()->Summary()) {
     hello->add_policy_summary(line);

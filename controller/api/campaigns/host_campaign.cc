@@ -17,6 +17,7 @@
 #include "controller/driver/campaigns/host_work.h"
 #include "controller/driver/drains.h"
 #include "controller/jobs/selection.h"
+#include "controller/model/agent_protocol.h"
 #include "controller/rollout/planning/drain_plan.h"
 
 namespace drover::api {
@@ -117,6 +118,10 @@ Status AskWhichNeedIt(const jobs::Parts& parts, const rollout::DrainRequest& wan
     if (!host->connected) return Unavailable("its agent is not connected");
     return driver::NeedOf(*host, wanted, ask);
   };
+  std::vector<const rollout::HostView*> views;
+  views.reserve(hosts->size());
+  for (const ChosenHost& host : *hosts) views.push_back(&host.status.view);
+  DROVER_RETURN_IF_ERROR(rollout::CheckProtocol(views));
   for (const ChosenHost& host : *hosts) {
     const std::string problem = rollout::ActionProblem(host.status.view, wanted.action);
     if (host.status.view.connected && !problem.empty()) return FailedPrecondition(problem);

@@ -144,8 +144,6 @@ StatusOr<AtHand> Look(const jobs::Parts& parts, const pb::RehearseRequest& reque
   ReadNeeds(at, searches, wanted);
   if (at.on_copy) return at;
   StatusOr<ClusterAtHand> cluster = OpenCluster(parts, request.cluster());
-  if (!cluster.ok() && may_copy && !at.spec.service && at.world.cluster.nodes.size() == 1)
-    return Annotate(cluster.status(), "only a newer drover-agent can rehearse without a snapshot");
   DROVER_RETURN_IF_ERROR(cluster.status());
   if (request.snapshot().empty()) {
     DROVER_RETURN_IF_ERROR(ChooseSnapshot(*cluster, wanted, request.compare(), at));

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "controller/api/convert/convert.h"
+#include "controller/model/agent_protocol.h"
 #include "controller/model/rehearsal_container.h"
 
 namespace drover::api {
@@ -35,6 +36,9 @@ void ToProto(const fleet::HostStatus& status, pb::Host* out, bool brief) {
   out->set_cordoned(host.cordoned);
   out->set_agent_version(host.agent_version);
   for (const std::string& name : host.capabilities) out->add_capabilities(name);
+  if (host.connected) out->set_protocol(host.protocol);
+  if (const Status usable = rollout::CheckProtocol({&host}); !usable.ok())
+    out->set_protocol_mismatch(Message(usable));
   if (host.kept_rehearsal)
     out->set_kept_rehearsal(rollout::RehearsalContainer(host.kept_rehearsal->id));
   out->set_engine_version(host.engine_version);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/protocol.h"
 #include "controller/api/hosts/expired_backups.h"
 #include "controller/api/hosts/host_drains.h"
 #include "controller/api/hosts/host_list.h"
@@ -85,6 +86,7 @@ Handler FleetService::GetController() {
   return Unary<pb::GetControllerRequest, pb::GetControllerResponse>(
       [this](const Caller&, const auto&, auto* answer) {
         answer->set_version(parts_.info.version);
+        answer->set_protocol(kProtocol);
         ToProto(parts_.info.started_at, answer->mutable_started_at());
         answer->set_epoch(parts_.info.epoch);
         answer->set_fleet(parts_.fleet->FleetName());

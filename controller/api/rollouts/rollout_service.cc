@@ -40,8 +40,7 @@ grpc::Status Ask(const jobs::Parts& parts, const Caller& caller, rollout::Reques
   return Answer(parts, caller, parts.coordinator->Ask(question.id(), asked), answer);
 }
 
-// No value: the cluster has no upgrade in effect. Never NOT_FOUND for a cluster: that tells a
-// client that the controller ignores the field.
+// No value: the cluster has no upgrade in effect.
 StatusOr<std::optional<rollout::Rollout>> InspectForRollback(const jobs::Parts& parts,
                                                              pb::RollBackRolloutRequest* request) {
   if (request->cluster().empty()) {

@@ -10,6 +10,7 @@
 #include "controller/driver/repair/disk_advice.h"
 #include "controller/driver/repair/repair_search.h"
 #include "controller/driver/repair/volume_advice.h"
+#include "controller/model/agent_protocol.h"
 #include "controller/model/restart_command.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/identity.h"
@@ -251,6 +252,8 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
       return report;
     }
   }
+  // Trial starts and data moves precede the plan and its checks.
+  DROVER_RETURN_IF_ERROR(rollout::CheckProtocol(rollout::HostsOfNodes(draft.spec, world)));
   DROVER_RETURN_IF_ERROR(nodes.status());
   const auto advise_on_volumes = [&](bool is_new_cluster) {
     AdviseOnVolumes(request.cluster, world, is_new_cluster, &report);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/mounts.h"
@@ -69,14 +68,6 @@ void ListUnusedVolumes(const std::string& repair, const DiagnosedNode& node, boo
   }
 }
 
-// Empty if the agent has read every unused volume.
-std::string WhyNotSearched(const DiagnosedNode& node, const rollout::World& world) {
-  const rollout::HostView* host = world.Host(node.member.host);
-  return host != nullptr && host->capabilities.contains(capability::kMoveData)
-             ? node.facts().unused_volumes_error
-             : "upgrade drover-agent there";
-}
-
 }  // namespace
 
 void AdviseOnVolumes(const std::string& cluster, const rollout::World& world, bool is_new_cluster,
@@ -113,7 +104,7 @@ void AdviseOnVolumes(const std::string& cluster, const rollout::World& world, bo
       report->Advise({"The cluster has none of your indexes."});
     ListUnusedVolumes(repair, node, is_alone, When::kNow, report);
     const bool is_missing = node.down && !node.facts().has_data;
-    if (const std::string why = WhyNotSearched(node, world); !why.empty()) {
+    if (const std::string why = node.facts().unused_volumes_error; !why.empty()) {
       const rollout::Advice note{"Drover could not look for data in all unused volumes of " +
                                  node.member.host + ": " + why + "."};
       report->Advise(note, is_missing ? When::kNow : When::kAfterwards);

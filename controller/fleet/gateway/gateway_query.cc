@@ -192,8 +192,6 @@ void Gateway::ReadImageAge(const std::string& host, const std::string& image, Mi
   query.mutable_list_tags()->set_age_only(true);
   Ask(host, std::move(query), timeout, [host, done](StatusOr<agent::v1::QueryResult> result) {
     if (!result.ok()) return done(result.status());
-    if (!result->image_tags().has_age())
-      return done(Unimplemented("the agent of " + host + " is too old"));
     done(ToMillis(result->image_tags().age()));
   });
 }

@@ -64,13 +64,8 @@ void Gateway::AskForTunnel(const rollout::AgentEndpoint& endpoint, const std::st
   request->set_service(endpoint.service);
   request->set_port(static_cast<uint32_t>(endpoint.port));
   Ask(endpoint.host, std::move(query), tunnel::kOpenTimeout,
-      [endpoint, answered = std::move(answered)](const StatusOr<agent::v1::QueryResult>& result) {
-        if (result.status().code() != StatusCode::kUnimplemented) return answered(result.status());
-        // An old agent allows nothing at all if its policy has an unknown key.
-        answered(Unimplemented("host " + endpoint.host +
-                               ": its agent is too old for tunnels; first upgrade the agent, then "
-                               "add reach: [" +
-                               std::to_string(endpoint.port) + "] to its policy"));
+      [answered = std::move(answered)](const StatusOr<agent::v1::QueryResult>& result) {
+        answered(result.status());
       });
 }
 

@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "common/base/capabilities.h"
 #include "controller/jobs/discovery/node_endpoints.h"
 #include "controller/jobs/gathering.h"
 
@@ -108,7 +107,6 @@ std::vector<Tried> TryThroughAgents(const Parts& parts, const std::vector<NodeCo
                                     const std::vector<rollout::HostView>& hosts) {
   std::set<std::string> capable;
   for (const rollout::HostView& host : hosts) {
-    if (!host.capabilities.contains(capability::kTunnels)) continue;
     // A report can predate an edit of the policy, so a small fleet is asked in any case.
     const auto allows = [](const std::string& line) { return line.starts_with("reach: "); };
     if (nodes.size() <= kNodesAtOnce || std::ranges::any_of(host.policy_summary, allows)) {

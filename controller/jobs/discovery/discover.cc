@@ -6,7 +6,6 @@
 #include <set>
 #include <tuple>
 
-#include "common/base/capabilities.h"
 #include "common/base/words.h"
 #include "controller/jobs/discovery/node_endpoints.h"
 #include "controller/jobs/discovery/node_groups.h"
@@ -167,11 +166,8 @@ class Draft {
       const std::string& error = answer->second.error;
       return error.substr(error.find(": ") + 2);  // after the URL
     }
-    const auto host = std::ranges::find(search_.hosts, node.host, &rollout::HostView::name);
-    const bool old =
-        host == search_.hosts.end() || !host->capabilities.contains(capability::kTunnels);
-    return "host " + node.host + ": " + (old ? "first upgrade the agent, then " : "") +
-           "add reach: [" + std::to_string(ThroughAgent(node).front().port) + "] to its policy";
+    return "host " + node.host + ": add reach: [" +
+           std::to_string(ThroughAgent(node).front().port) + "] to its policy";
   }
 
   // For nodes that the controller cannot reach directly.

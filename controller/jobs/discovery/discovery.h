@@ -25,7 +25,7 @@ class Discovery {
   // must not outlive this object.
   std::unique_ptr<Source<pb::StreamClustersResponse>> Run(const std::string& focus = "",
                                                           const pb::DiscoveryLogin& login = {});
-  // The same in one answer, as clients of before ask for it.
+  // The same in one answer.
   void Run(pb::DiscoverClustersResponse* all);
 
   // Joins what still asks clusters.

@@ -17,7 +17,7 @@ constexpr int kOpenSearchPort = 9200;
 
 std::string Repository(const std::string& image) { return rollout::ParseImage(image).repository; }
 
-// How a host of an agent of before is searched: by the image's name or the port.
+// If the processes of a host are not known: by the image's name or the port.
 bool LooksLikeNode(const ServiceView& service) {
   const std::string repository = Repository(service.image);
   // Dashboards, exporters and the like are called "opensearch-…".
@@ -93,11 +93,7 @@ class Finder {
   }
 
   void SearchByLooks(const HostView& host, const Status& why) {
-    const bool old = why.code() == StatusCode::kUnimplemented;
-    LeaveOut("host " + host.name + ": " +
-             (old ? "its agent is too old to say what runs in the containers; upgrade drover-agent "
-                    "there"
-                  : "what runs in the containers is not known: " + Message(why)) +
+    LeaveOut("host " + host.name + ": what runs in the containers is not known: " + Message(why) +
              ". Nodes were identified instead by image name and port 9200");
     for (const ProjectView& reported : host.projects) {
       const ProjectKey key(host.name, reported.name);

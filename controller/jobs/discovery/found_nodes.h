@@ -23,8 +23,8 @@ using ProjectKey = std::pair<std::string, std::string>;  // host, project
 struct FleetSearch {
   std::vector<rollout::HostView> hosts;
   std::map<std::string, std::string> addresses;  // of hosts, where known
-  // By host: where kNodeProcess runs. UNIMPLEMENTED: an agent of before. Where the agent answers
-  // and does not know, images and ports count.
+  // By host: where kNodeProcess runs. Where the agent answers and does not know, images
+  // and ports count.
   std::map<std::string, StatusOr<std::vector<fleet::FoundProcess>>> running;
   // Asked afresh, with the environment of DiscoveryEnvironment().
   std::map<ProjectKey, StatusOr<rollout::ProjectView>> projects;

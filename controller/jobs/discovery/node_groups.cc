@@ -38,7 +38,6 @@ class Grouper {
     ByEndpoint();
     ByOwnWords();
     for (const SeenCluster& cluster : survey_.clusters) ByAddress(cluster);
-    for (const SeenCluster& cluster : survey_.clusters) ByPlace(cluster);
     std::vector<NodeGroup> groups;
     for (const SeenCluster& cluster : survey_.clusters) groups.push_back(Make(cluster));
     std::vector<const NodeContainer*> rest;
@@ -162,27 +161,6 @@ class Grouper {
         }
       }
       if (fitting.size() == 1) Put(fitting[0], cluster, &node, node.name);
-    }
-  }
-
-  // An agent of before does not tell addresses. What runs in the project of another member, and
-  // there are as many nodes left, belongs to it; which node it is only a name tells.
-  void ByPlace(const SeenCluster& cluster) {
-    std::vector<size_t> some;
-    for (size_t i = 0; i < nodes_.size(); ++i) {
-      if (MayBelong(i, cluster) && nodes_[i].Variable("node.name").empty() &&
-          HasMemberOn(cluster, nodes_[i].host, nodes_[i].project)) {
-        some.push_back(i);
-      }
-    }
-    const auto left = static_cast<size_t>(
-        std::count_if(cluster.nodes.begin(), cluster.nodes.end(),
-                      [this](const NodeView& node) { return !taken_.contains(&node); }));
-    if (some.size() > left) return;
-    for (const size_t i : some) {
-      const NodeView* node = NodeNamed(cluster, nodes_[i].service.name);
-      if (node != nullptr && taken_.contains(node)) node = nullptr;
-      Put(i, cluster, node, node == nullptr ? "" : node->name);
     }
   }
 

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
 #include "controller/jobs/kept_writes/target_index.h"
+#include "controller/model/agent_protocol.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/identity.h"
@@ -28,8 +28,7 @@ Status CheckHostForCopy(const Parts& parts, const rollout::Match& match,
   const rollout::HostView* host = world.Host(name);
   if (host == nullptr || !host->connected)
     return Unavailable("the agent of " + name + " is not connected");
-  if (!host->capabilities.contains(capability::kRetainedCopy))
-    return FailedPrecondition("the agent of " + name + " is too old; upgrade drover-agent there");
+  DROVER_RETURN_IF_ERROR(rollout::CheckProtocol({host}));
   if (host->memory_available_bytes != 0 && host->memory_available_bytes < kLeastFreeMemory)
     return FailedPrecondition(name + " has less than 1 GiB of memory free for a temporary node");
   const rollout::Watermark mark = rollout::WatermarkOf(world.cluster);

@@ -144,7 +144,7 @@ StatusOr<Comparison::Answer> Comparison::Send(const Search& search, const std::s
   if (IsOfRequest(wire.status())) {
     return Answer{.failure = wire.status().code() == StatusCode::kDeadlineExceeded
                                  ? "gives no answer within " + FormatDuration(timeout)
-                                 : "gives more than 16 MiB of results (1 MiB with an older agent)",
+                                 : "gives more than 16 MiB of results",
                   .is_over_limit = true};
   }
   DROVER_RETURN_IF_ERROR(wire.status());

@@ -4,11 +4,11 @@
 #include <set>
 #include <tuple>
 
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/version_range.h"
 #include "common/base/words.h"
+#include "controller/model/agent_protocol.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/match.h"
@@ -102,14 +102,10 @@ std::string Obstacle(const Match& match, const RehearsalPlan& plan) {
     return Place(*match.spec) + ": " +
            (match.problem.empty() ? "it has no container" : match.problem);
   }
+  if (const Status usable = CheckProtocol({match.host}); !usable.ok()) return Message(usable);
   if (match.host->cordoned) return match.host->name + " is cordoned";
   // The agent fits a copy into the host by itself.
   if (plan.snapshot.name.empty()) return "";
-  if (!match.host->capabilities.contains(capability::kIsolatedRehearsal)) {
-    return "the agent on " + match.host->name +
-           " is too old to keep a temporary node away from the cluster (upgrade drover-agent "
-           "there)";
-  }
   if (const Status shared = CheckRepository(plan.repository, match); !shared.ok())
     return Message(shared);
   return LacksRoom(*match.host, plan);
@@ -281,9 +277,7 @@ StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequ
 }
 
 bool CanRehearseOnCopy(const ClusterSpec& spec, const World& world) {
-  if (spec.service || spec.members.size() != 1 || world.cluster.nodes.size() != 1) return false;
-  const HostView* host = world.Host(spec.members.front().host);
-  return host != nullptr && host->capabilities.contains(capability::kRehearsalCopy);
+  return !spec.service && spec.members.size() == 1 && world.cluster.nodes.size() == 1;
 }
 
 StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const std::string& id, const RehearsalRequest& request,

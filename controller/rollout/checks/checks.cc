@@ -4,6 +4,7 @@
 
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
+#include "controller/model/agent_protocol.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/sharing.h"
@@ -213,6 +214,24 @@ Problem StoppedNodes(const CheckInput& in) {
       stopped.push_back(match.Name() + " " + health.Text());
   }
   return {Join(stopped), "to see why, and to start it: " + printed::Repair(in.spec.name)};
+}
+
+std::vector<const HostView*> HostsOfNodes(const ClusterSpec& spec, const World& world) {
+  std::vector<const HostView*> hosts;
+  hosts.reserve(spec.members.size());
+  for (const MemberSpec& member : spec.members) hosts.push_back(world.Host(member.host));
+  return hosts;
+}
+
+std::optional<Finding> BlockOfProtocol(const ClusterSpec& spec, const World& world,
+                                       bool with_companions) {
+  std::vector<const HostView*> hosts = HostsOfNodes(spec, world);
+  for (const CompanionSpec& companion : spec.companions) {
+    if (with_companions) hosts.push_back(world.Host(companion.host));
+  }
+  const std::optional<ProtocolMismatch> mismatch = FindProtocolMismatch(hosts);
+  if (!mismatch) return std::nullopt;
+  return Block(mismatch->what, mismatch->remedy);
 }
 
 std::optional<Version> LowestVersion(const ClusterObservation& cluster) {

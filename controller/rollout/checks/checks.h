@@ -178,6 +178,14 @@ Problem StoppedNodes(const CheckInput& in);
 // The lowest version among the nodes; nothing where none can be read.
 std::optional<Version> LowestVersion(const ClusterObservation& cluster);
 
+// One for each member; null where the host is not enrolled.
+std::vector<const HostView*> HostsOfNodes(const ClusterSpec& spec, const World& world);
+
+// Blocks if an agent of the nodes or of the companions has another protocol number than the
+// controller. No check that reports it can be waived.
+std::optional<Finding> BlockOfProtocol(const ClusterSpec& spec, const World& world,
+                                       bool with_companions);
+
 // P31 for the containers that a rollback recreates.
 CheckResult CheckRecreated(const Plan& plan, const World& world);
 

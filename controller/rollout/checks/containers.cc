@@ -52,7 +52,7 @@ bool NamesWhatRuns(const Match& match) {
 Problem OtherImage(const CheckInput& in, const Match& match) {
   const ServiceView& service = *match.service;
   const std::string& runs = service.container->image;
-  if (in.request.from_files || KeepsContainer(in.request, match)) return {};
+  if (in.request.from_files || in.request.KeepsContainers()) return {};
   if (runs == service.image || FileIsAhead(in.request, service) || NamesWhatRuns(match)) return {};
   const std::string where = Place(*match.spec);
   const ImageEdit* back = match.project->Edit(service.name, runs);

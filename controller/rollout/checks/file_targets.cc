@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
@@ -70,13 +69,7 @@ Problem LocalImageProblem(const HostView& host, const ProjectView& project,
                      ComposeCommand(&host) + " build " + service.name + " in " +
                          project.working_dir + " on " + host.name);
   }
-  // An older agent would pull a name that was built here, or start whatever the files name.
-  const bool too_old =
-      !host.capabilities.contains(capability::kGuardedRecreate) ||
-      (TagHasMoved(service) && !host.capabilities.contains(capability::kLocalImages));
-  if (!too_old) return {};
-  return ProblemAt(where, "the agent is too old to roll out " + service.image + " from its files",
-                   "upgrade drover-agent on " + host.name);
+  return {};
 }
 
 Problem FileTargetProblem(const CheckInput& in, const Match& match) {

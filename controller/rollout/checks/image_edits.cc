@@ -105,7 +105,6 @@ Problem EditProblem(const CheckInput& in, const ServicePlace& place, const std::
   return sharers.strangers.empty() ? Problem() : StrangerProblem(in, place, *edit, sharers);
 }
 
-// Agents of before say here as well what keeps a file from being edited.
 Problem DenialProblem(const ProjectView& project, const std::string& where) {
   if (project.denials.empty()) return {};
   const std::string& denial = project.denials.front();

@@ -2,7 +2,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
@@ -25,16 +24,14 @@ std::string MisplacedMount(const ContainerView& container, const std::string& pa
   return "";
 }
 
-std::string HowToMove(const CheckInput& in, const Match& match) {
-  const bool can_move = match.host->capabilities.contains(capability::kMoveData);
-  return (can_move ? "" : "upgrade drover-agent on " + match.spec->host + ", and then ") +
-         "move it to a named volume: " + printed::Repair(in.spec.name) + " --move-data";
+std::string HowToMove(const CheckInput& in) {
+  return "move it to a named volume: " + printed::Repair(in.spec.name) + " --move-data";
 }
 
 void LookAtDataPaths(const CheckInput& in, const Match& match, DataMounts* seen) {
   if (match.service == nullptr || !match.service->container) return;
   const ContainerView& container = *match.service->container;
-  const std::string urgent = "do not run docker compose up or down yet; " + HowToMove(in, match);
+  const std::string urgent = "do not run docker compose up or down yet; " + HowToMove(in);
   for (const std::string& path : DataPaths(*match.service, match.node)) {
     const MountView* mount = MountOf(container, path);
     const std::string what = match.Name() + ": " + path +
@@ -54,12 +51,8 @@ void LookAtDataPaths(const CheckInput& in, const Match& match, DataMounts* seen)
       continue;
     } else if (GetsDataVolume(*match.service, path)) {
       seen->lost.push_back({anonymous + "the Compose file now mounts another one there", urgent});
-    } else if (match.host->capabilities.contains(capability::kGuardedRecreate)) {
-      seen->anonymous.push_back(
-          {anonymous + "docker compose down would detach it", HowToMove(in, match)});
     } else {
-      seen->lost.push_back(
-          {anonymous + "this agent is too old to verify that the new container gets it", urgent});
+      seen->anonymous.push_back({anonymous + "docker compose down would detach it", HowToMove(in)});
     }
   }
 }

@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "controller/model/agent_endpoint.h"
 #include "controller/model/local_host.h"
@@ -29,13 +28,8 @@ bool PublishesBeyondLoopback(const ContainerView& container) {
 
 // For direct endpoints, if a running member publishes no HTTP port that another machine can reach.
 std::string ClosedPortRemedy(const CheckInput& in) {
-  std::vector<std::string> closed, old_agents;
+  std::vector<std::string> closed;
   for (const Match& match : in.matches) {
-    if (match.host != nullptr && match.host->connected &&
-        !match.host->capabilities.contains(capability::kTunnels) &&
-        std::ranges::count(old_agents, match.host->name) == 0) {
-      old_agents.push_back(match.host->name);
-    }
     if (match.service == nullptr || !match.service->container) continue;
     const ContainerView& container = *match.service->container;
     if (container.state == "running" && !PublishesBeyondLoopback(container)) {
@@ -45,8 +39,7 @@ std::string ClosedPortRemedy(const CheckInput& in) {
   if (closed.empty()) return "";
   const bool tls = !in.spec.endpoints.empty() && IsTlsEndpoint(in.spec.endpoints.front());
   return "no HTTP port of " + Join(closed) +
-         " is published to other machines. To keep it that way, " +
-         (old_agents.empty() ? "" : "first upgrade the agent on " + Join(old_agents) + ", then ") +
+         " is published to other machines. To keep it that way, "
          "add reach: [9200] to each host's policy, and set endpoints: {via: agents, scheme: " +
          (tls ? "https" : "http") + "} in the cluster file";
 }

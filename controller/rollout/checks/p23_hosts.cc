@@ -1,7 +1,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "controller/rollout/checks/hosts.h"
@@ -62,6 +61,7 @@ std::string FloatingTags(const CheckInput& in) {
 }
 
 Finding RunP23(const CheckInput& in) {
+  if (auto block = BlockOfProtocol(in.spec, in.world, in.request.MovesCompanions())) return *block;
   std::vector<Problem> problems;
   const auto add = [&problems](Problem problem) {
     if (!problem.empty()) problems.push_back(std::move(problem));
@@ -72,12 +72,6 @@ Finding RunP23(const CheckInput& in) {
     if (in.request.MovesCompanions()) add(CompanionProblem(in, companion));
   }
   if (!problems.empty()) return BlockOf(problems);
-  for (const Match& match : in.matches) {
-    if (!upgrades || match.host->capabilities.contains(capability::kGuardedRecreate)) continue;
-    return NotChecked(
-        "the agent on " + match.host->name + " is too old to say what the image edit would change",
-        "upgrade drover-agent on " + match.host->name);
-  }
   for (const Match& match : in.matches) {
     const auto lost = LostDependencies(*match.service, *match.project);
     if (lost.empty() || in.request.companions_only) continue;

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/capabilities.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 
@@ -17,7 +16,7 @@ constexpr uint64_t kTimes = 2;
 constexpr uint64_t kMega = 1024 * 1024;
 // What the agent leaves free.
 constexpr uint64_t kSpareBytes = 64 * kMega;
-// With the small files that are copied; for an agent that does not measure them.
+// With the small files that are copied; if the agent could not measure them.
 constexpr uint64_t kLinkedBackupBytes = 72 * kMega;
 // In the state directory of an agent. Any other backup is inside its volume.
 constexpr char kBackupDirectory[] = "/files/copies";
@@ -67,13 +66,8 @@ std::map<std::string, Need> NeedsOfHosts(const CheckInput& in) {
       if (!copies || (!of_all && match.node != nullptr && !match.node->ManagerEligible())) continue;
       const auto [sum, is_first] = need.measured.emplace(backup->device, *backup);
       sum->second.copied_bytes += is_first ? kSpareBytes : backup->copied_bytes;
-    } else if (match.host->capabilities.contains(capability::kLinkedBackups)) {
-      if (copies) need.copies += kLinkedBackupBytes;
-    } else if (copies && match.node != nullptr && (of_all || match.node->ManagerEligible())) {
-      const auto& stored = in.world.inspection.stored_bytes;
-      const auto found = stored.find(match.node->id);
-      if (found != stored.end()) need.copies += found->second;
-      need.unknown |= found == stored.end();
+    } else if (copies) {
+      need.copies += kLinkedBackupBytes;
     }
   }
   return needs;
@@ -141,7 +135,7 @@ Finding RunP24(const CheckInput& in) {
   if (!unknown.empty()) {
     return NotChecked(
         "the free space, image size or data size on " + Join(unknown) + " is not known",
-        "upgrade the agent there, or check with df and docker system df");
+        "check with df and docker system df");
   }
   if (in_volume) {
     return Pass(

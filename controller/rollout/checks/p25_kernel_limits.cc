@@ -79,9 +79,8 @@ Finding RunP25(const CheckInput& in) {
     return finding;
   }
   if (!seen.unknown.empty()) {
-    return NotChecked(
-        "not known: " + Join(seen.unknown),
-        "upgrade the agents, or check manually: vm.max_map_count 262144, open files 65535");
+    return NotChecked("not known: " + Join(seen.unknown),
+                      "check manually: vm.max_map_count 262144, open files 65535");
   }
   return Pass("vm.max_map_count is at least 262144, open files at least 65535");
 }

@@ -62,9 +62,9 @@ Finding RunP27(const CheckInput& in) {
                 "killed, its stop is recorded as unclean");
   }
   if (!unknown.empty()) {
-    return NotChecked(
-        "the processes in the container of " + Join(unknown) + " are not known",
-        "upgrade the agent there; otherwise containers of images up to 2.14 are killed");
+    return NotChecked("the processes in the container of " + Join(unknown) + " are not known",
+                      "check with docker top that java runs there; containers of images up to 2.14 "
+                      "may be killed");
   }
   return Pass("SIGTERM reaches the server in every container");
 }

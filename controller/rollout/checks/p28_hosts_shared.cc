@@ -64,8 +64,8 @@ void AddPolicies(const CheckInput& in, std::vector<Problem>* notes) {
                       "set restart: unless-stopped in the Compose file"});
   }
   if (!unknown.empty()) {
-    notes->push_back(
-        {"the restart policy of " + Join(unknown) + " is not known", "upgrade the agent there"});
+    notes->push_back({"the restart policy of " + Join(unknown) + " is not known",
+                      "check it with docker inspect"});
   }
 }
 

@@ -88,7 +88,7 @@ void LookAtContainer(const CheckInput& in, const Match& match, const std::vector
   if (match.service == nullptr)
     return found->unknown.push_back({match.problem, "fix that and check again"});
   if (!match.service->container) return;  // there is nothing to lose
-  if (KeepsContainer(in.request, match)) return JudgeKeptContainer(in, match, data, found);
+  if (in.request.KeepsContainers()) return JudgeKeptContainer(in, match, data, found);
   for (const Problem& problem : {SeveralContainers(match), HiddenProgram(in, match)}) {
     if (problem.empty() || data.empty()) continue;
     found->harms.push_back(ProblemAt(Place(*match.spec), problem.what, problem.remedy));

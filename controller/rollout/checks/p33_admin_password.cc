@@ -66,13 +66,11 @@ std::vector<Problem> PasswordsFromShell(const CheckInput& in) {
 
 Finding RunP33(const CheckInput& in) {
   const std::optional<Version> to = ParseVersion(in.request.to_version);
-  std::vector<std::string> missing, unknown;
+  std::vector<std::string> missing;
   std::vector<std::string> places;
   for (const Match& match : in.matches) {
     if (!to || !AsksForPassword(match, *to)) continue;
-    // An agent of before does not say which variables are set, nor what an edit would do.
-    const bool told = !match.project->edits.empty();
-    (told ? missing : unknown).push_back(match.Name());
+    missing.push_back(match.Name());
     places.push_back(FileOf(in, match) + ", under environment of " + match.service->name + " on " +
                      match.spec->host + " (its value can be in " + match.project->working_dir +
                      "/.env)");
@@ -84,11 +82,6 @@ Finding RunP33(const CheckInput& in) {
   const std::string why = std::string(kAdminPassword) +
                           " is not set, and images since 2.12 exit at startup without it: ";
   if (!missing.empty()) return Block(why + Join(missing), remedy);
-  if (!unknown.empty()) {
-    return NotChecked(std::string("whether ") + kAdminPassword + " is set is unknown for " +
-                          Join(unknown) + ", and images since 2.12 exit at startup without it",
-                      "upgrade the agent there; or " + remedy);
-  }
   if (const auto problems = PasswordsFromShell(in); !problems.empty()) return WarnOf(problems);
   return Pass("no new container would lack " + std::string(kAdminPassword));
 }

@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/capabilities.h"
 #include "common/base/quoting.h"
 #include "controller/model/restart_command.h"
 #include "controller/rollout/checks/checks.h"
@@ -12,11 +11,6 @@ namespace drover::rollout {
 namespace {
 
 void CheckHooksOn(const HostView& host, const HooksSpec& spec, std::vector<Problem>* problems) {
-  if (!host.capabilities.contains(capability::kHooks)) {
-    problems->push_back(
-        {"the agent of " + host.name + " is too old for hooks", "upgrade drover-agent there"});
-    return;
-  }
   for (const std::vector<std::string>* names : {&spec.around, &spec.verify}) {
     for (const std::string& name : *names) {
       const auto hook = host.hooks.find(name);

@@ -1,6 +1,5 @@
 #include "controller/rollout/checks/recreate.h"
 #include <algorithm>
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/config_mounts.h"
@@ -214,15 +213,8 @@ bool HidesProgram(const std::string& destination) {
 }
 
 Problem NotCompared(const Match& match) {
-  const std::string& host = match.spec->host;
-  if (match.host->capabilities.contains(capability::kContainerComparison)) {
-    return {"the agent did not inspect the container of " + Place(*match.spec),
-            "check the service with drover host show " + host};
-  }
-  const bool guarded = match.host->capabilities.contains(capability::kGuardedRecreate);
-  return {"the agent on " + host + " is too old to inspect the whole container" +
-              (guarded ? "" : ", to compare its mounts, or to restart it if the new one fails"),
-          "upgrade drover-agent on " + host};
+  return {"the agent did not inspect the container of " + Place(*match.spec),
+          "check the service with drover host show " + match.spec->host};
 }
 
 void JudgeDifferences(const CheckInput& in, const Match& match,

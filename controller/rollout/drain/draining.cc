@@ -305,11 +305,6 @@ bool OnDrainOperationEnded(Engine& e, int i, const Verb& verb, const OperationEn
   const auto* up = std::get_if<UpService>(&verb);
   if (up == nullptr || up->former.empty()) return false;
   MemberState& m = e.member(i);
-  if (AgentNeedsCompose(end)) {
-    e.Say("member.former_lost", e.planned(i).name + " is started by Compose: " + end.message, i);
-    m.node.FormerLost();
-    return true;
-  }
   if (end.error != OperationErrorCode::kUnknownService) return false;
   // So it looks if Docker's own disk is not mounted, and Compose would then create empty volumes.
   m.node.FormerLost();
@@ -323,10 +318,6 @@ bool OnDrainOperationEnded(Engine& e, int i, const Verb& verb, const OperationEn
     m.failure->aftermath = Aftermath::kSettled;
   }
   return true;
-}
-
-bool AgentNeedsCompose(const OperationEnd& end) {
-  return end.error == OperationErrorCode::kUnsupportedVerb;
 }
 
 void CheckReturnedHost(Engine& e, const World& world) {

@@ -31,10 +31,6 @@ void Undrain(Engine& e, const std::string& by);
 // Lets held nodes start once their host is back.
 void ReleaseDrain(Engine& e);
 
-// Whether a node whose own container did not start may be left to Compose without asking: only if
-// its agent has no other way.
-bool AgentNeedsCompose(const OperationEnd& end);
-
 // Records whether the maintenance has left the host unfit for later rollouts.
 void CheckReturnedHost(Engine& e, const World& world);
 // Ends any rollout whose nodes are all done. A drain fails if that check has found a problem.

@@ -3,7 +3,6 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/checks/calls.h"
@@ -43,12 +42,8 @@ std::string WhyNotCompared(const PlannedMember& member, const World& world) {
   return Join(service->comparison->gaps);
 }
 
-// A rollout that an earlier release began may have agents that can never answer.
 bool CanBeAwaited(const Engine& e, const PlannedMember& member, const World& world) {
-  const HostView* host = world.Host(member.host);
-  const bool too_old = host != nullptr && host->connected &&
-                       !host->capabilities.contains(capability::kContainerComparison);
-  return !too_old && !e.Lost(member.host) && NodeOf(member, world.cluster.nodes) != nullptr;
+  return !e.Lost(member.host) && NodeOf(member, world.cluster.nodes) != nullptr;
 }
 
 struct Rechecked {

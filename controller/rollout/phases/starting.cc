@@ -237,11 +237,9 @@ bool GivesUpFormer(Engine& e, int i, const Verb& verb, const OperationEnd& end) 
   if (up == nullptr || up->former.empty() || end.error == OperationErrorCode::kEngineDown) {
     return false;
   }
-  if (e.plan().request.KeepsContainers() && !AgentNeedsCompose(end)) return false;
-  // An agent of an earlier version does not know the order.
+  if (e.plan().request.KeepsContainers()) return false;
   const bool gone = end.error == OperationErrorCode::kInvalidProject ||
-                    end.error == OperationErrorCode::kUnknownService ||
-                    end.error == OperationErrorCode::kUnsupportedVerb;
+                    end.error == OperationErrorCode::kUnknownService;
   if (!gone && (MustStart(e, i) || m.attempts + 1 < kMaxAttempts)) return false;
   e.Say("member.former_lost",
         e.planned(i).name + ": its previous container does not start: " + end.message, i);

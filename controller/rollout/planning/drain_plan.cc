@@ -4,7 +4,6 @@
 #include <set>
 #include <vector>
 
-#include "common/base/capabilities.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/gates.h"
@@ -97,19 +96,7 @@ void CompleteDrainPlan(const World& world, Plan* plan) {
             JudgeDrain(*plan, world, drain), {}));
 }
 
-// The agents that cannot start a container by its ID are those without the guard.
-bool KeepsContainer(const PlanRequest& request, const Match& match) {
-  if (request.backup_only) return true;
-  return request.drain && match.host != nullptr &&
-         (match.host->name != request.drain->host ||
-          match.host->capabilities.contains(capability::kGuardedRecreate));
-}
-
 std::string ActionProblem(const HostView& host, const std::string& action) {
-  if (!host.capabilities.contains(capability::kHooks)) {
-    return "the agent of " + host.name +
-           " is too old to run actions; upgrade it, or use drover host drain and undrain";
-  }
   const auto found = host.actions.find(action);
   if (found == host.actions.end()) {
     std::vector<std::string> names;

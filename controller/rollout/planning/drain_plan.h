@@ -18,9 +18,6 @@ void SelectDrained(const ClusterSpec& spec, const World& world, PlanRequest* req
 // Puts those nodes into one batch, and adds H1 to the checks.
 void CompleteDrainPlan(const World& world, Plan* plan);
 
-// Whether the member's container is started again as it is, instead of being recreated.
-bool KeepsContainer(const PlanRequest& request, const Match& match);
-
 // Why the host cannot run the action, and what to do; empty if it can.
 std::string ActionProblem(const HostView& host, const std::string& action);
 

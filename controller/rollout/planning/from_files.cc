@@ -117,7 +117,7 @@ std::string VersionInTag(const ClusterSpec& spec, const Match& match, const std:
 bool TagHasMoved(const ServiceView& service) {
   if (!service.container || service.container->image != service.image) return false;
   if (!service.image_id.empty()) return service.image_id != service.container->image_id;
-  // Older agents report no ID. A missing tag counts too: Compose would pull or build it.
+  // A missing tag counts too: Compose would pull or build it.
   return std::ranges::count(service.differences, DifferenceKind::kImage, &Difference::kind) > 0;
 }
 

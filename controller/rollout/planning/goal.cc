@@ -5,7 +5,7 @@
 namespace drover::rollout {
 namespace {
 
-// Older agents report no IDs.
+// Either ID may be unknown.
 bool IsOtherBuild(const Goal& goal, const std::string& image_id) {
   return !goal.image_id.empty() && !image_id.empty() && goal.image_id != image_id;
 }

@@ -109,7 +109,7 @@ struct PlannedMember {
   bool retains_image = false;
   std::string restores_image = {};  // the retained image that `to_image` is moved back to
   bool added = false;               // in a rollback: the upgrade did not know this node
-  // A node gets a trial start, and Dashboards is asked for its status. Older agents do neither.
+  // A node gets a trial start, and Dashboards is asked for its status.
   bool checks_start = false;
   std::string home = {};  // the node's path.home; empty if it is unknown
   NodeBaseline baseline = {};

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "common/base/capabilities.h"
 #include "common/base/return_backup.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
@@ -14,15 +13,7 @@ namespace {
 
 constexpr Millis kUnattendedWatch = std::chrono::minutes(10);
 
-bool AgentHas(const World& world, const PlannedMember& member, const char* capability) {
-  const HostView* host = world.Host(member.host);
-  return host != nullptr && host->capabilities.contains(capability);
-}
-
 std::string WhyNoReturn(const World& world, const Plan& plan, const PlannedMember& node) {
-  if (!AgentHas(world, node,
-                plan.StopsAll() ? capability::kLinkedBackups : capability::kNodeReturn))
-    return "the host needs a newer drover-agent";
   if (plan.ChangesVersion() && !node.more_data_paths.empty())
     return "the node has several data paths";
   const ServiceView* service = world.Service(node.host, node.project, node.service);
@@ -43,7 +34,7 @@ void AddSafeguards(const World& world, Plan* plan) {
   // The same containers need no trial and no return.
   if (plan->OfService() || plan->request.KeepsContainers()) return;
   for (PlannedMember& node : plan->members) {
-    node.checks_start = AgentHas(world, node, capability::kStartChecks);
+    node.checks_start = true;
     node.baseline = plan->undo && plan->StopsAll() ? NodeBaseline() : BaselineOf(node, world);
     // A rollback may well bring back other plugins and certificates.
     if (plan->undo) node.baseline = {node.baseline.endpoint, node.baseline.port_open};
@@ -55,7 +46,6 @@ void AddSafeguards(const World& world, Plan* plan) {
     plan->min_healthy_time = std::max(plan->spec.rules.min_healthy_time, kUnattendedWatch);
   for (PlannedMember& companion : plan->companions) {
     companion.checks_start =
-        AgentHas(world, companion, capability::kStartChecks) &&
         ParseImage(companion.to_image).repository.find("dashboard") != std::string::npos;
   }
   if (plan->undo || plan->request.leave_failed) return;

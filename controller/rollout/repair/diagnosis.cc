@@ -80,8 +80,8 @@ StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const Wor
     if (match.service == nullptr) return FailedPrecondition(match.problem);
     if (!match.service->error.empty()) return FailedPrecondition(match.service->error);
     if (match.service->node == nullptr) {
-      return FailedPrecondition("the agent of " + match.spec->host +
-                                " cannot examine a node: upgrade drover-agent there");
+      return FailedPrecondition("the agent of " + match.spec->host + " did not examine " +
+                                Place(*match.spec) + "; try again");
     }
     DiagnosedNode& node = nodes.emplace_back();
     node.member = *match.spec;

@@ -37,8 +37,8 @@ struct DiagnosedNode {
 // One for each member. Fails if a host has not described one.
 StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const World& world);
 
-// The container of a service with NodeFacts. These stand in for what an older agent does not
-// report.
+// The container of a service with NodeFacts. These stand in for its `run` if it does not look like
+// a node to its agent.
 std::optional<ContainerView> ContainerWithFacts(const ServiceView& service);
 
 }  // namespace drover::rollout

@@ -105,6 +105,7 @@ std::optional<Version> VersionAfterMove(const std::vector<DiagnosedNode>& nodes)
 }
 
 Finding DataFits(const Plan& plan, const World& world) {
+  if (auto block = BlockOfProtocol(plan.spec, world, /*with_companions=*/false)) return *block;
   for (const PlannedMember& member : plan.members) {
     if (const std::string why = WhyRepairDoesNotFit(plan, member, world); !why.empty())
       return Block(why, "diagnose it again: " + printed::Repair(plan.spec.name));

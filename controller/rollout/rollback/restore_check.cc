@@ -63,8 +63,7 @@ Finding JudgeFilesAndSpace(const Plan& plan, const World& world) {
   if (const Problem space = SnapshotExceedsDisks(plan, world); !space.empty())
     return BlockOf({space});
   if (unknown.empty()) return Pass("each host has the files and the free space");
-  return NotChecked("no agent has examined the data of " + Join(unknown),
-                    "if drover-agent is older than the controller there, upgrade it");
+  return NotChecked("no agent has examined the data of " + Join(unknown), "");
 }
 
 }  // namespace

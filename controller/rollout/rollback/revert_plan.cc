@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <set>
 #include <utility>
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
@@ -250,10 +249,6 @@ Finding CheckRetainedData(const Plan& plan, const World& world) {
     if (host == nullptr || !world.hosts_with_copies_told.contains(member.host)) {
       return Block(member.host + " did not list its retained data",
                    "check its agent, then try again");
-    }
-    if (!host->capabilities.contains(capability::kRetainedRestore)) {
-      return Block("the agent of " + member.host + " cannot move retained data back",
-                   "upgrade drover-agent there");
     }
     if (!world.cold_copies.contains(CopyName(member, plan.undo->copies))) {
       return Block("the retained data " + plan.undo->copies + " of " + member.name +

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "common/base/capabilities.h"
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/model/local_host.h"
@@ -33,6 +32,7 @@ CheckResult Result(const char* id, const char* title, const Finding& finding) {
 }
 
 Finding AgentsConnected(const Plan& plan, const World& world) {
+  if (auto block = BlockOfProtocol(plan.spec, world, !plan.companions.empty())) return *block;
   std::vector<std::string> lost;
   for (const PlannedMember& member : plan.members) {
     const HostView* host = world.Host(member.host);
@@ -50,9 +50,7 @@ std::vector<Problem> UnreachableData(const Plan& plan, const World& world) {
     if (member.volume == VolumeChange::kNone || service == nullptr) continue;
     const ProjectView* project = world.Project(member.host, member.project);
     const HostView* host = world.Host(member.host);
-    const bool is_found_by_file = host != nullptr &&
-                                  host->capabilities.contains(capability::kConfiguredVolumes) &&
-                                  service->node != nullptr && service->node->has_data;
+    const bool is_found_by_file = service->node != nullptr && service->node->has_data;
     if (!service->container && project->error.empty() && !is_found_by_file) {
       problems.push_back(
           {member.name + " has no container, so Drover cannot tell where its data is",

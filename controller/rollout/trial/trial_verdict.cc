@@ -34,12 +34,7 @@ std::string Mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20) + " M
 
 std::string ErrorsOf(const TrialRun& run) { return Joined(health::ErrorLines(run.log), "\n"); }
 
-// An older agent lets a trial that hangs time out.
-bool Hangs(const TrialRun& run) {
-  return run.hung || (run.outcome == TrialOutcome::kTimedOut && health::HasFatalError(run.log));
-}
-
-bool HasFailed(const TrialRun& run) { return run.outcome == TrialOutcome::kExited || Hangs(run); }
+bool HasFailed(const TrialRun& run) { return run.outcome == TrialOutcome::kExited || run.hung; }
 
 // Words with a digit are times, versions and IDs.
 std::string WithoutNumbers(const std::string& text) {
@@ -54,8 +49,7 @@ std::string WithoutNumbers(const std::string& text) {
 }
 
 bool FailAlike(const TrialRun& run, const TrialRun& current) {
-  return HasFailed(current) &&
-         (Hangs(run) || Hangs(current) || run.exit_code == current.exit_code) &&
+  return HasFailed(current) && (run.hung || current.hung || run.exit_code == current.exit_code) &&
          WithoutNumbers(health::RootCause(run.log)) ==
              WithoutNumbers(health::RootCause(current.log));
 }
@@ -128,10 +122,10 @@ std::string AdviceOnJvmOptions(const std::string& cause) {
 
 health::NodeHealth HealthOf(const TrialRun& run) {
   const health::ContainerFacts container{
-      .state = Hangs(run) ? "running" : "exited",
+      .state = run.hung ? "running" : "exited",
       .exit_code = run.exit_code,
       .oom_killed = IsOutOfMemory(run),
-      .run = {.fatal_error = Hangs(run), .root_cause = health::RootCause(run.log)}};
+      .run = {.fatal_error = run.hung, .root_cause = health::RootCause(run.log)}};
   return health::JudgeNode({.container = container, .must_run = true});
 }
 
@@ -142,7 +136,7 @@ StartCheck JudgeTrial(const OperationEnd& end, const TrialContext& context) {
   if (run.small_heap && run.memory_limit_bytes > 0 && run.heap_bytes >= run.memory_limit_bytes) {
     return {Verdict::kBlock, HeapAndLimit(run)};
   }
-  switch (Hangs(run) ? TrialOutcome::kExited : run.outcome) {
+  switch (run.hung ? TrialOutcome::kExited : run.outcome) {
     case TrialOutcome::kStarted:
       return JudgePlugins(run, context.plugins);
     case TrialOutcome::kExited:

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "common/base/capabilities.h"
+#include "common/base/protocol.h"
 #include "common/crypto/crypto.h"
 #include "common/rpc/proto_time.h"
 
@@ -58,7 +58,7 @@ pb::Service RunningService(const std::string& host, const std::string& project,
   service.set_name(name);
   service.set_image(image);
   service.set_containers(1);
-  service.mutable_comparison();
+  service.mutable_comparison()->set_return_obstacle("the mock keeps no backups");
   service.mutable_stop_grace_period()->set_seconds(120);
   pb::Container* const container = service.mutable_container();
   container->set_id(crypto::Sha256Hex(host + name));
@@ -99,10 +99,7 @@ pb::HostReport Machine(Time now) {
 }
 
 void SayEngineAndPolicy(pb::Hello* hello) {
-  for (const char* name : capability::kAll) {
-    // The mock keeps no backups.
-    if (std::string(name) != capability::kNodeReturn) hello->add_capabilities(name);
-  }
+  hello->set_protocol(kProtocol);
   hello->set_engine_version("27.5.1");
   pb::ComposeVersion* const compose = hello->add_compose_versions();
   compose->set_spelling("docker compose");

@@ -2,8 +2,6 @@
 
 #include <chrono>
 
-#include "common/base/capabilities.h"
-
 namespace drover::simulation {
 namespace {
 
@@ -25,7 +23,6 @@ Machine::Machine(Schedule& schedule, const HostScenario& scenario, int number, c
 }
 
 void Machine::Describe(rollout::HostView* view) const {
-  view->capabilities.insert(capability::kHooks);
   view->boot_id = "boot-" + std::to_string(boots_);
   view->actions["patch"].timeout = view->actions["reboot"].timeout = kActionTimeout;
   view->actions["reboot"].reboots = true;

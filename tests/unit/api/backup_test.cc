@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "common/base/protocol.h"
 #include "controller/api/advice/actions.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/snapshots/prepare_repository.h"
@@ -113,6 +114,7 @@ class PrepareRepositoryTest : public ::testing::Test {
     rollout::HostView host;
     host.name = "h1";
     host.known = host.connected = true;
+    host.protocol = kProtocol;
     coordinator_.world.hosts = {host};
   }
 

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/base/protocol.h"
 #include "controller/api/campaigns/campaign_overlap.h"
 #include "controller/api/campaigns/campaign_view.h"
 #include "controller/campaign/step.h"
@@ -71,6 +72,7 @@ class CampaignDraftTest : public ::testing::Test {
       rollout::ServiceView& service = project.services.emplace_back();
       host.name = project.name = service.name = "c" + std::to_string(i);
       host.known = host.connected = true;
+      host.protocol = kProtocol;
       service.container = rollout::ContainerView();
       service.image = service.container->image = i < first_old ? current : old;
       looks_[host.name].set_version(i < first_old ? "2.19.4" : "2.19.1");

@@ -244,7 +244,7 @@ TEST_F(ClusterServiceTest, DiscoversWhatTheAgentsReport) {
   EXPECT_EQ(answer.clusters(0).file(), "search http://10.0.0.1:9201 h1/search/opensearch");
   EXPECT_GT(answer.clusters(0).notes_size(), 0);
   ASSERT_GT(answer.left_out_size(), 0);
-  EXPECT_THAT(answer.left_out(0), HasSubstr("its agent is too old"));
+  EXPECT_THAT(answer.left_out(0), HasSubstr("what runs in the containers is not known"));
 }
 
 // Three nodes, of which the third has exited. Only the hosts' reports say so.

@@ -39,14 +39,14 @@ TEST_F(ProjectsTest, AnUnusedProfileIsNoMember) {
 
 class SettingsInTheFileTest : public ProjectsTest {
  protected:
-  jobs::Proposals With(bool addresses) {
+  jobs::Proposals Discover() {
     const std::string image = "registry.lab:5000/wazuh/wazuh-indexer:4.9.0";
     std::vector<FakeService> services;
     for (const std::string n : {"1", "2", "3"}) {
       services.push_back({.name = "n" + n,
                           .image = image,
                           .port = n == "1" ? 9200 : 0,
-                          .address = addresses ? "172.18.0." + n : "",
+                          .address = "172.18.0." + n,
                           .hostname = "container" + n});
     }
     world_.AddProject("h1", "wz", services);
@@ -58,17 +58,11 @@ class SettingsInTheFileTest : public ProjectsTest {
 };
 
 TEST_F(SettingsInTheFileTest, AllNodesAreFoundByTheirAddresses) {
-  const jobs::Proposals found = With(true);
+  const jobs::Proposals found = Discover();
   ASSERT_THAT(Names(found), ElementsAre("wazuh"));
   EXPECT_THAT(Members(found.clusters[0]), ElementsAre("h1/wz/n1=n1", "h1/wz/n2=n2", "h1/wz/n3=n3"));
   EXPECT_THAT(found.clusters[0].spec.endpoints, ElementsAre("http://10.0.0.1:9200"));
   EXPECT_THAT(found.left_out, IsEmpty());
-}
-
-TEST_F(SettingsInTheFileTest, AndByTheirPlaceWhereTheAgentDoesNotTellAddresses) {
-  const jobs::Proposals found = With(false);
-  ASSERT_THAT(Names(found), ElementsAre("wazuh"));
-  EXPECT_THAT(Members(found.clusters[0]), ElementsAre("h1/wz/n1=n1", "h1/wz/n2=n2", "h1/wz/n3=n3"));
 }
 
 TEST_F(ProjectsTest, AFolderThatIsNotOnTheHostIsTheCause) {

@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/base/capabilities.h"
 #include "tests/unit/api/discovery_world.h"
 
 namespace drover::api {
@@ -48,7 +47,6 @@ class DiscoverClosedPortsTest : public ::testing::Test {
     world_.AddCluster("shop", "u1", {{"os-1", "10.0.0.1"}, {"os-2", "10.0.0.2"}});
     for (const std::string n : {"1", "2"}) {
       world_.AddHost("h" + n, "10.0.0." + n);
-      world_.Host("h" + n).capabilities.insert(capability::kTunnels);
       world_.AddProject(
           "h" + n, "shop",
           {{.name = "os",
@@ -102,16 +100,13 @@ TEST_F(DiscoverClosedPortsTest, ALoginGoesOnlyToNamedNodesThatAskForOne) {
   EXPECT_THAT(world_.Discover().clusters.at(0).access_error, HasSubstr("(401)"));
 }
 
-TEST_F(DiscoverClosedPortsTest, OneHostThatRefusesOrIsTooOldIsNamed) {
+TEST_F(DiscoverClosedPortsTest, OneHostThatRefusesIsNamed) {
   world_.Answer("agent+http://h1/shop/os:9201", "u1", "os-1");
   world_.Refuse("agent+http://h2/shop/os:9202", "url: no tunnel: host h2: set reach",
                 rollout::AccessFault::kNoTunnel);
   const jobs::Proposal found = world_.Discover().clusters.at(0);
   EXPECT_THAT(found.spec.endpoints, ::testing::Each(Not(HasSubstr("agent+"))));
   EXPECT_THAT(Text(found.notes), HasSubstr("host h2: set reach"));
-  world_.Host("h2").capabilities.clear();
-  EXPECT_THAT(Text(world_.Discover().clusters.at(0).notes),
-              HasSubstr("host h2: first upgrade the agent, then add reach: [9202]"));
 }
 
 TEST_F(DiscoverTest, AClusterNamesItselfAndIsReachedAtEachOfItsNodes) {
@@ -163,14 +158,7 @@ TEST_F(DiscoverTest, AHostThatIsAwayIsNamedAndItsNodeIsNotSaidToBeElsewhere) {
                     Not(HasSubstr("runs on no enrolled host"))));
 }
 
-TEST_F(DiscoverTest, AnAgentOfBeforeIsSearchedByImageAndPortAndSaid) {
-  world_.processes.running.erase("h2");
-  const jobs::Proposals found = world_.Discover();
-  EXPECT_EQ(Members(found.clusters[0]).size(), 3U);
-  EXPECT_THAT(Text(found.left_out), AllOf(HasSubstr("host h2"), HasSubstr("too old")));
-}
-
-TEST_F(DiscoverTest, SoIsAHostWhoseAgentDoesNotSeeItsContainers) {
+TEST_F(DiscoverTest, AHostWhoseAgentDoesNotSeeItsContainersIsSearchedByImageAndPort) {
   world_.processes.running["h2"] = FailedPrecondition("run it with --pid=host");
   const jobs::Proposals found = world_.Discover();
   EXPECT_EQ(Members(found.clusters[0]).size(), 3U);

@@ -15,6 +15,14 @@ class DiscoveryWorld::Web final : public opensearch::UnusedClusterApi {
   std::vector<rollout::EndpointView> Identify() override {
     std::vector<rollout::EndpointView> views;
     for (const std::string& url : spec_.endpoints) {
+      // Unless a test opens a tunnel, no policy has `reach`.
+      const auto is_tunnel = [](const auto& answer) { return answer.first.starts_with("agent+"); };
+      if (url.starts_with("agent+") && std::ranges::none_of(world_.answers_, is_tunnel)) {
+        views.emplace_back().url = url;
+        views.back().error = url + ": no tunnel: set reach";
+        views.back().fault = rollout::AccessFault::kNoTunnel;
+        continue;
+      }
       world_.tried.insert(url);
       const auto found = world_.answers_.find(url);
       views.push_back(found == world_.answers_.end() ? rollout::EndpointView() : found->second);

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "common/base/protocol.h"
 #include "tests/unit/api/fakes.h"
 
 namespace drover::api {
@@ -224,6 +225,7 @@ rollout::HostView TestHost(const std::string& name) {
   host.id = HostId("id-" + name);
   host.known = true;
   host.connected = true;
+  host.protocol = kProtocol;
   rollout::ProjectView project;
   project.name = "search";
   rollout::ServiceView service;

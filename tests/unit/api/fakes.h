@@ -163,7 +163,7 @@ class FakeAgents final : public fleet::Agents {
   std::function<void(Status)> follow_done;
 };
 
-// Where nodes run, by host; an agent of before on every host that is not in it.
+// Where nodes run, by host; any other host refuses the query.
 class FakeProcesses final : public fleet::ProcessSearch {
  public:
   void FindProcesses(const std::string& host, const std::string& text,

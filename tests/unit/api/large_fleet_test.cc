@@ -101,7 +101,7 @@ TEST_F(LargeFleetTest, FoundClustersComeInPartsToo) {
   }
   EXPECT_TRUE(reader->Finish().ok());
   EXPECT_EQ(names.size(), static_cast<size_t>(kClusters));
-  EXPECT_EQ(left_out, kClusters);  // agents of before, each is said
+  EXPECT_EQ(left_out, kClusters);  // each host that refuses the query
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 // Rehearsals over the control service: what is refused, what is found, and that nothing is left.
 #include <gmock/gmock.h>
 
-#include "common/base/capabilities.h"
 #include "drover/control/v1/common.pb.h"
 #include "drover/control/v1/rehearsal.grpc.pb.h"
 #include "tests/unit/api/served.h"
@@ -36,7 +35,6 @@ class RehearsalTest : public ::testing::Test {
     rollout::World& world = served_.coordinator.world;
     rollout::HostView host = TestHost("h1");
     host.memory_available_bytes = 8ULL << 30;
-    host.capabilities = {capability::kRehearsalCopy, capability::kIsolatedRehearsal};
     world.hosts = {host};
     rollout::ProjectView project = host.projects[0];
     project.services[0].environment["node.name"] = "os-1";
@@ -354,11 +352,9 @@ TEST_F(ComparingRehearsalTest, AnOperatorOnlyOpensTheIndexes) {
   EXPECT_THAT(all_.comparison().left_out(), ElementsAre(HasSubstr("admin role")));
 }
 
-TEST_F(ComparingRehearsalTest, AnOlderAgentRehearsesOnlyOnACopy) {
-  served_.coordinator.world.hosts[0].capabilities.clear();
-  ExpectRefused(pb::ERROR_REASON_REFUSED_BY_CHECK, "upgrade drover-agent");
-  served_.coordinator.world.hosts[0].capabilities = {capability::kRehearsalCopy};
-  EXPECT_EQ(Results(pb::REHEARSAL_VERDICT_PASSED), "SAME ;SAME ;");
+TEST_F(ComparingRehearsalTest, AnOlderAgentRehearsesNothing) {
+  served_.coordinator.world.hosts[0].protocol = 0;
+  ExpectRefused(pb::ERROR_REASON_REFUSED_BY_CHECK, "drover host add h1");
 }
 
 TEST_F(RehearsalTest, NotBesideARollout) {

@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/base/capabilities.h"
 #include "controller/driver/campaigns/campaign_views.h"
 #include "controller/rollout/planning/health/cluster_health.h"
 #include "controller/rollout/repair/diagnosis.h"
@@ -83,7 +82,7 @@ World ListeningWorld() {
   World world = HealthyWorld();
   for (auto& [key, project] : world.projects)
     Show({.state = "running", .run = Listening()}, &project.services.front().container);
-  for (HostView& host : world.hosts) host.capabilities.insert(capability::kLinkedBackups);
+  AllowReturns(world);
   for (EndpointView& endpoint : world.cluster.endpoints) endpoint.certificate_issuer = "CN=owner";
   return world;
 }

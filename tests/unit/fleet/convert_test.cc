@@ -201,17 +201,14 @@ TEST(ConvertTest, QueryErrorsNameTheHost) {
   EXPECT_EQ(ErrorOf(error, "h1").code(), StatusCode::kInternal);
 }
 
-TEST(Capabilities, AreAnnouncedOrInferredForReleasedAgents) {
+TEST(ConvertTest, AnAgentThatStatesNoProtocolNumberHasZero) {
   pb::Hello hello;
   rollout::HostView host;
+  hello.set_protocol(7);
   ApplyHello(hello, &host);
-  EXPECT_TRUE(host.capabilities.empty());
-  hello.mutable_report()->add_policy_summary("verbs: all");
-  ApplyHello(hello, &host);
-  EXPECT_EQ(host.capabilities, std::set<std::string>{"guarded-recreate"});
-  hello.add_capabilities("future");
-  ApplyHello(hello, &host);
-  EXPECT_EQ(host.capabilities, std::set<std::string>{"future"});
+  EXPECT_EQ(host.protocol, 7U);
+  ApplyHello(pb::Hello(), &host);
+  EXPECT_EQ(host.protocol, 0U);
 }
 
 TEST(ConvertTest, AReportUpdatesTheVersionsIfItHasThem) {
@@ -227,7 +224,7 @@ TEST(ConvertTest, AReportUpdatesTheVersionsIfItHasThem) {
   EXPECT_EQ(view.compose_versions, std::vector<std::string>{"docker compose 2.40.3"});
 }
 
-TEST(AgentFactsTest, OnlyTheWordsOfAnOlderAgentCount) {
+TEST(AgentFactsTest, WordsDecideNothing) {
   pb::Project project;
   project.add_denials("The host's policy does not allow the image x");
   pb::Difference& difference = *project.add_services()->add_differences();
@@ -236,9 +233,6 @@ TEST(AgentFactsTest, OnlyTheWordsOfAnOlderAgentCount) {
     const rollout::ProjectView view = FromProto(project, Millis(0));
     return std::pair(view.denied_by_policy, view.services.at(0).differences.at(0).unused_file);
   };
-  EXPECT_EQ(facts(), std::pair(true, true));
-  project.set_denied_by_policy(false);
-  difference.set_now("reworded");
   EXPECT_EQ(facts(), std::pair(false, false));
   project.set_denials(0, "reworded");
   project.set_denied_by_policy(true);

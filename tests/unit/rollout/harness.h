@@ -70,7 +70,7 @@ class Harness {
   bool stopped_before_snapshot = false;
   // Called after every Step with the state that it left.
   std::function<void(const Rollout&)> after_step;
-  std::string pulled_id;  // of every image that is pulled; empty as from an older agent
+  std::string pulled_id;  // of every image that is pulled
   bool snapshot = false;  // there is one in the repository
   std::set<std::string> policies_stopped;
   int flushes = 0;

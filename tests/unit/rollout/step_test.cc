@@ -45,9 +45,10 @@ TEST(StepTest, AWholeUpgradeGoesInTheDocumentedOrder) {
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
   EXPECT_THAT(h.verbs(),
-              ElementsAre("PullImage os-2", "PullImage os-3", "PullImage os-1", "StopService os-2",
-                          "SetImage os-2", "UpService os-2", "StopService os-3", "SetImage os-3",
-                          "UpService os-3", "StopService os-1", "SetImage os-1", "UpService os-1"));
+              ElementsAre("PullImage os-2", "PullImage os-3", "PullImage os-1", "TrialStart os-2",
+                          "TrialStart os-3", "TrialStart os-1", "StopService os-2", "SetImage os-2",
+                          "UpService os-2", "StopService os-3", "SetImage os-3", "UpService os-3",
+                          "StopService os-1", "SetImage os-1", "UpService os-1"));
   EXPECT_EQ(h.most_down, 1u);
   EXPECT_FALSE(h.stopped_before_snapshot);
   ExpectAsBefore(h);
@@ -138,7 +139,8 @@ TEST(StepTest, APartialSnapshotIsNoBackupAndNothingIsStopped) {
   EXPECT_EQ(h.rollout().phase, Phase::kFailed);
   EXPECT_THAT(h.rollout().reason, HasSubstr("PARTIAL"));
   EXPECT_TRUE(deleted);
-  for (const std::string& verb : h.verbs()) EXPECT_THAT(verb, HasSubstr("PullImage"));
+  for (const std::string& verb : h.verbs())
+    EXPECT_THAT(verb, ::testing::MatchesRegex("(PullImage|TrialStart) .*"));
   ExpectAsBefore(h);
 }
 

@@ -1,7 +1,7 @@
 #include "tests/unit/rollout/world_builder.h"
+#include "common/base/protocol.h"
 
 #include <gtest/gtest.h>
-#include "common/base/capabilities.h"
 
 namespace drover::rollout::testing {
 namespace {
@@ -38,6 +38,7 @@ ProjectView MakeProject(int i) {
   container.processes = {{100, 0, "java"}};
   ServiceView service;
   service.comparison.emplace();
+  service.return_obstacle = "its policy lacks CopyVolume";
   service.name = "opensearch";
   service.image = container.image;
   service.container = container;
@@ -100,7 +101,7 @@ World HealthyWorld() {
     HostView host;
     host.name = "h" + std::to_string(i);
     host.known = host.connected = true;
-    host.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison};
+    host.protocol = kProtocol;
     world.inspection.starts[c.nodes.back().id] = {};
     host.compose_versions = {"docker compose 2.26.1"};
     host.disks = {{"/var/lib/docker", 100 * kImageBytes, 50 * kImageBytes, true}};
@@ -176,6 +177,10 @@ NodeView& Node(World& world, const std::string& name) {
   }
   ADD_FAILURE() << "no node " << name;
   return world.cluster.nodes.front();
+}
+
+void AllowReturns(World& world) {
+  for (auto& [key, project] : world.projects) project.services.front().return_obstacle.clear();
 }
 
 ProjectView& Project(World& world, const std::string& host) {

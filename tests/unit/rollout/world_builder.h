@@ -17,6 +17,8 @@ inline const Time kStart = FromUnixMillis(1'700'000'000'000);
 ClusterSpec HealthySpec();
 // Index "logs" with two shards and one replica; os-1 is the elected cluster manager.
 World HealthyWorld();
+// Without this, no node of that world can return to its previous container.
+void AllowReturns(World& world);
 PlanRequest UpgradeRequest();
 // A startable plan of the two above.
 Plan HealthyPlan();

@@ -136,20 +136,6 @@ TEST_F(TunnelTest, TlsRunsFromTheControllerToTheNode) {
   EXPECT_THAT(ask(), HasSubstr("untrusted certificate authority"));
 }
 
-TEST_F(TunnelTest, AnOldAgentIsToBeUpgradedBeforeItsPolicyChanges) {
-  const auto old = ConnectHost("h1");
-  auto call =
-      std::async(std::launch::async, [&] { return ClientOf(SpecOn({"h1"}))->Call(Once()); });
-  agent::v1::AgentMessage answer;
-  answer.mutable_query_result()->set_query_id(old->Read().query().query_id());
-  answer.mutable_query_result()->mutable_error()->set_code(
-      agent::v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB);
-  old->Send(answer);
-  EXPECT_THAT(Message(call.get().status()),
-              HasSubstr("no tunnel: host h1: its agent is too old for tunnels; first upgrade the "
-                        "agent, then add reach: [9200]"));
-}
-
 TEST_F(TunnelTest, ASilentAgentCostsOneTimeoutAndNoRequest) {
   HttpServer node(&Empty);
   const auto silent = ConnectHost("h1");

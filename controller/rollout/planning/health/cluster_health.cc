@@ -41,7 +41,7 @@ void JudgeSilentCluster(const std::vector<Match>& matches, const World& world, C
   std::vector<health::State> states;
   for (size_t i = 0; i < matches.size(); ++i) {
     const auto& container = JudgedContainer(matches[i], world);
-    // An older agent cannot tell whether a running container serves.
+    // Unless it looks like a node, its agent cannot tell whether a running container serves.
     if (!container || container->state != "running" || container->run)
       states.push_back(out->nodes[i].state);
   }

@@ -106,12 +106,10 @@ void AddUnattendedChecks(const Plan& plan, const World& world, std::vector<Check
       FindUnprovenReturn(plan), plan.request));
   const auto untried = std::ranges::find(plan.members, false, &PlannedMember::checks_start);
   if (untried == plan.members.end()) return;
-  checks->push_back(
-      JudgeUnattended({.id = kTrialCheck, .title = "Trial start", .repeat = Repeat::kOnce},
-                      Block(untried->name + " would get no trial start",
-                            plan.OfService() ? "upgrade without --unattended"
-                                             : "upgrade drover-agent on " + untried->host),
-                      plan.request));
+  checks->push_back(JudgeUnattended(
+      {.id = kTrialCheck, .title = "Trial start", .repeat = Repeat::kOnce},
+      Block(untried->name + " would get no trial start", "upgrade without --unattended"),
+      plan.request));
 }
 
 }  // namespace drover::rollout

@@ -19,8 +19,6 @@ TEST(P15Test, DataInTheContainer) {
   std::vector<MountView>& mounts = Project(world, "h2").services[0].container->mounts;
   mounts[0].anonymous = true;
   testing::ExpectWarns(RunOne("P15", world), "docker compose down would detach it");
-  world.hosts[1].capabilities.clear();
-  ExpectBlocks(RunOne("P15", world), "os-2: /usr/share/opensearch/data is on an anonymous volume");
   mounts.erase(mounts.begin());
   ExpectBlocks(RunOne("P15", world), "in the container's writable layer");
   world.cluster = {};
@@ -31,14 +29,11 @@ TEST(P15Test, DataInTheContainer) {
 TEST(P15Test, TheRemedyIsOneCommand) {
   World world = HealthyWorld();
   Project(world, "h2").services[0].container->mounts[0].destination = "/opensearch/data";
-  world.hosts[1].capabilities.insert("move-data");
   const CheckResult result = RunOne("P15", world);
   ExpectBlocks(result, "search_data is mounted at /opensearch/data, which is not the data path");
   EXPECT_THAT(
       result.remedy,
       ::testing::EndsWith("yet; move it to a named volume: drover repair search-prod --move-data"));
-  world.hosts[1].capabilities.erase("move-data");
-  EXPECT_THAT(RunOne("P15", world).remedy, ::testing::HasSubstr("upgrade drover-agent on h2"));
 }
 
 TEST(P15Test, NobodyIsToldToRemoveANewDataVolume) {

@@ -1,7 +1,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/base/capabilities.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -57,10 +56,7 @@ TEST(P1Test, AClosedPortIsNamedWithTheWayThroughTheAgents) {
     container.state = "running";
     container.ports = {{"127.0.0.1", 9200, 9200}, {"", 9300, 9300}};
   }
-  for (HostView& host : world.hosts) host.capabilities = {capability::kTunnels};
-  world.hosts[1].capabilities.clear();
-  EXPECT_THAT(RunOne("P1", world).remedy,
-              ::testing::HasSubstr("first upgrade the agent on h2, then add reach: [9200]"));
+  EXPECT_THAT(RunOne("P1", world).remedy, ::testing::HasSubstr("that way, add reach: [9200]"));
   for (auto& [key, project] : world.projects) project.services[0].container->ports[0].host_ip = "";
   EXPECT_THAT(RunOne("P1", world).remedy, ::testing::StartsWith("check endpoints"));
 }

@@ -50,7 +50,7 @@ CheckResult ToTheNextMajor(const World& world) {
 TEST(P24Test, NoRoomForTheColdCopies) {
   World world = OldMajorWorld();
   ExpectPasses(ToTheNextMajor(world), "free space for the volume backups (about ");
-  world.inspection.stored_bytes["id-2"] = 900 * kGiga;
+  world.hosts[1].disks[0].free_bytes = 1;
   ExpectBlocks(ToTheNextMajor(world), "h2 has");
   // Nothing is copied on the way to a minor version.
   EXPECT_EQ(RunOne("P24", world).verdict, Verdict::kPass);
@@ -72,11 +72,8 @@ TEST(P24Test, CountsWhatCannotBeLinkedOnTheDiskThatGetsIt) {
   ExpectPasses(ToTheNextMajor(world), "free space for the volume backups");
 }
 
-TEST(P24Test, WhatANodeStoresIsNotKnown) {
+TEST(P24Test, TheDiskOfTheBackupsIsNotKnown) {
   World world = OldMajorWorld();
-  world.inspection.stored_bytes.erase("id-3");
-  ExpectNotChecked(ToTheNextMajor(world), "on h3 is not known");
-  world = OldMajorWorld();
   world.hosts[0].disks[0].holds_copies = false;
   ExpectNotChecked(ToTheNextMajor(world), "on h1 is not known");
 }

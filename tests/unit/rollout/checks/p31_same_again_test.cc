@@ -162,14 +162,13 @@ TEST(P31Test, ALostFileBlocksWithItsCommandAndCanBeWaivedButOtherDataCannot) {
             Verdict::kBlock);
 }
 
-TEST(P31Test, AnOldAgentOrAnUnseenDataDirectoryBlocksUntilWaived) {
+TEST(P31Test, AnUninspectedContainerOrAnUnseenDataDirectoryBlocksUntilWaived) {
   World world = HealthyWorld();
   auto& comparison = Project(world, "h2").services[0].comparison;
   comparison->unverified_mounts = {"/usr/share/opensearch/data"};
   ExpectBlocks(RunOne("P31", world), "cannot see which directory");
   comparison.reset();
-  world.hosts[1].capabilities.clear();
-  ExpectBlocks(RunOne("P31", world), "not checked: the agent on h2 is too old");
+  ExpectBlocks(RunOne("P31", world), "not checked: the agent did not inspect");
   EXPECT_TRUE(RunOne("P31", world).not_checked);
   EXPECT_EQ(Waived(world), Verdict::kWaived);
 }

@@ -66,12 +66,6 @@ TEST(P33Test, PassesWhereTheImageDoesNotAsk) {
   ExpectBlocks(RunOne("P33", world), "os-2");
 }
 
-TEST(P33Test, AnAgentOfBeforeDoesNotSayIt) {
-  World world = Before();
-  for (auto& [place, project] : world.projects) project.edits.clear();
-  ExpectNotChecked(RunOne("P33", world), "is unknown for os-2");
-}
-
 TEST(P33Test, TheRemedyNamesEveryService) {
   World world = Before();
   Project(world, "h3").services[0].environment.erase("DISABLE_SECURITY_PLUGIN");

@@ -1,6 +1,5 @@
 #include <gtest/gtest.h>
 
-#include "common/base/capabilities.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout::testing {
@@ -12,7 +11,6 @@ TEST(P48Test, EveryHostMustBeAbleToRunEveryHook) {
   ExpectPasses(RunOne("P48", world, spec), "names no hook");
   spec.hooks = {{"lb"}, {"smoke"}};
   for (HostView& host : world.hosts) {
-    host.capabilities.insert(capability::kHooks);
     host.hooks = {{"lb", {Millis(1'000), true}}, {"smoke", {}}};
   }
   ExpectPasses(RunOne("P48", world, spec), "lb and smoke");
@@ -23,8 +21,6 @@ TEST(P48Test, EveryHostMustBeAbleToRunEveryHook) {
   ExpectBlocks(RunOne("P48", world, spec), "cannot run on h2: /opt");
   host.hooks.erase("lb");
   ExpectBlocks(RunOne("P48", world, spec), "h2 has no hook lb");
-  host.capabilities.erase(capability::kHooks);
-  ExpectBlocks(RunOne("P48", world, spec), "h2 is too old");
   host.connected = false;
   EXPECT_EQ(RunOne("P48", world, spec).verdict, Verdict::kNotChecked);
 }
@@ -34,7 +30,6 @@ TEST(P48Test, WhileANodeStaysDrainedOnlyThatNodeMayStop) {
   ClusterSpec spec = HealthySpec();
   spec.hooks = {{"lb"}, {}};
   for (HostView& host : world.hosts) {
-    host.capabilities.insert(capability::kHooks);
     host.hooks = {{"lb", {Millis(1'000), true}}};
   }
   world.unverified_nodes = {{"os-3", "h3"}};

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <utility>
 
-#include "common/base/capabilities.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/planning/drain_plan.h"
@@ -92,10 +91,6 @@ TEST(Drains, WhatOnlyARecreationWouldLoseDoesNotBlock) {
   EXPECT_TRUE(plan.Startable());
   testing::ExpectPasses(DrainCheck(world, "P31"), "the same containers start again");
   EXPECT_EQ(plan.members.front().to_image, service.container->image);
-
-  world.hosts[1].capabilities.clear();  // this agent can only run Compose
-  testing::ExpectBlocks(DrainCheck(world, "P23"), "the file says");
-  testing::ExpectBlocks(DrainCheck(world, "P31"), "recreating it discards that");
 }
 
 TEST(Drains, TheStopAsksForTheImageOfTheContainerNotOfItsFile) {
@@ -136,7 +131,6 @@ TEST(Drains, NobodyIsAdvisedToAbortAnothersDrain) {
 
 TEST(Drains, ARebootMustSayThatItReboots) {
   HostView host;
-  host.capabilities = {capability::kHooks};
   host.boot_id = "1";
   host.actions["reboot"] = {};
   EXPECT_THAT(ActionProblem(host, "reboot"), HasSubstr("reboots: true"));
@@ -267,16 +261,6 @@ TEST(Drains, AnUnmountedDiskDoesNotLeadToCompose) {
   EndDrain(h);
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
   EXPECT_EQ(h.members.at("os-2").container->id, "old-os-2");
-}
-
-TEST(Drains, AnAgentThatCannotStartTheSameContainerUsesCompose) {
-  Harness h(DrainPlan());
-  BeginDrain(h);
-  std::vector<std::string> starts;
-  RefuseFormer(h, OperationErrorCode::kUnsupportedVerb, &starts);
-  EndDrain(h);
-  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
-  EXPECT_THAT(starts, ElementsAre("old-os-2", "Compose"));
 }
 
 TEST(Drains, AHostThatHasLostComposeGetsItsNodesBackAndFails) {

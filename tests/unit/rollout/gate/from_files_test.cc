@@ -6,7 +6,6 @@
 
 #include <algorithm>
 
-#include "common/base/capabilities.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_plan.h"
@@ -26,7 +25,6 @@ class FromFiles : public ::testing::Test {
   FromFiles() {
     request_.cluster = "search-prod";
     request_.from_files = true;
-    for (HostView& host : world_.hosts) host.capabilities.insert(capability::kLocalImages);
   }
 
   static std::string Image(const std::string& tag) { return std::string(kImage) + ":" + tag; }
@@ -195,16 +193,12 @@ TEST_F(FromFiles, ABuiltImageIsNotPulledAndTheOldOneIsRetained) {
   EXPECT_THAT(run.rollout().reason, HasSubstr("is a different image on"));
 }
 
-TEST_F(FromFiles, AForgottenBuildAndAnOlderAgentAreRefused) {
+TEST_F(FromFiles, AForgottenBuildIsRefused) {
   request_.to_version = kNew;
   Build(kOld);
   ExpectBlocks(Result("P32"), "does not contain OpenSearch 2.19.1");
   Service("h1").image_id.clear();
   ExpectBlocks(Result("P23"), "has not been built");
-  Service("h1").built = false;
-  Service("h1").differences = {{DifferenceKind::kImage, Image("built"), "old", "new"}};
-  world_.hosts[0].capabilities.erase(capability::kLocalImages);
-  ExpectBlocks(Result("P23"), "the agent is too old");
 }
 
 TEST_F(FromFiles, AChangedFilePausesBeforeTheNextStopWithoutTheAgentsHelp) {

@@ -4,7 +4,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/base/capabilities.h"
 #include "tests/unit/rollout/harness.h"
 
 namespace drover::rollout {
@@ -36,7 +35,7 @@ class AccessChangeTest : public ::testing::Test {
 
 TEST_F(AccessChangeTest, OneNodeNeedsOnlyALogin) {
   EXPECT_EQ(Remedy(kOpen, kOpen), "");
-  EXPECT_EQ(Remedy(kOpen, {}), "") << "an older agent does not say";
+  EXPECT_EQ(Remedy(kOpen, {}), "") << "the agent does not say";
   EXPECT_THAT(Remedy(kOpen, kSecured), HasSubstr("auth.username"));
   EXPECT_TRUE(JudgeAccessChange(plan_, node_, kSecured).value_or(StartCheck()).needs_login);
   plan_.spec.auth.username = "admin";
@@ -82,8 +81,7 @@ TEST_F(AccessChangeTest, AChangeOfTheSchemeAloneIsRolledButNoPartOfAnUpgrade) {
 TEST_F(AccessChangeTest, ASecuredNodeDoesNotReturnToItsUnsecuredContainer) {
   World world = testing::HealthyWorld();
   world.inspection.security = Security::kOff;
-  for (HostView& host : world.hosts)
-    host.capabilities.insert({capability::kNodeReturn, capability::kStartChecks});
+  testing::AllowReturns(world);
   PlanRequest request = testing::UpgradeRequest();
   request.kind = Kind::kRestart;
   request.to_version.clear();

@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/base/capabilities.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/hooks/hooks.h"
@@ -31,7 +30,6 @@ class HookHosts {
  public:
   explicit HookHosts(Harness& h) : h_(h) {
     for (HostView& host : h.world.hosts) {
-      host.capabilities.insert(capability::kHooks);
       host.hooks = {{"silence", {}}, {"lb", {}}, {"smoke", {}}};
     }
     h.override = [this](const Outstanding& action) { return Answer(action); };

@@ -166,7 +166,7 @@ TEST_F(FailingTest, AfterTheFixACrashedMemberGoesUpDirectly) {
   const std::vector<std::string> after(h.verbs().begin() + static_cast<long>(before),
                                        h.verbs().begin() + static_cast<long>(before) + 6);
   EXPECT_THAT(after, ElementsAre("PullImage os-2", "PullImage os-3", "PullImage os-1",
-                                 "SetImage os-2", "UpService os-2", "StopService os-3"));
+                                 "SetImage os-2", "UpService os-2", "TrialStart os-3"));
 }
 
 // Its registry has a mended image behind the same tag by now.

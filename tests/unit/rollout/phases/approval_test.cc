@@ -49,7 +49,7 @@ void ExpectAsksAtStart(const Harness& h) {
   EXPECT_EQ(PauseCauseOf(h.rollout()), PauseCause::kRule);
   EXPECT_THAT(h.rollout().reason,
               StartsWith("the cluster file requires approval before the first"));
-  EXPECT_THAT(h.verbs(), Each(StartsWith("PullImage ")));
+  EXPECT_THAT(h.verbs(), Each(::testing::MatchesRegex("(PullImage|TrialStart) .*")));
   EXPECT_EQ(h.most_down, 0U);
   EXPECT_FALSE(HasStopped(h.rollout()));
   EXPECT_THAT(h.settings, IsEmpty());
@@ -101,7 +101,7 @@ TEST(AskingAtStart, AnAbortHasTouchedNothing) {
   h.Ask(Request::kAbort);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kAborted);
-  EXPECT_THAT(h.verbs(), Each(StartsWith("PullImage ")));
+  EXPECT_THAT(h.verbs(), Each(::testing::MatchesRegex("(PullImage|TrialStart) .*")));
   EXPECT_THAT(h.settings, IsEmpty());
   for (const auto& [name, member] : h.members) {
     EXPECT_EQ(member.running_version, testing::kOld) << name;

@@ -121,7 +121,7 @@ Harness AskingForItsStatus() {
   return {plan, WorldWithCompanions()};
 }
 
-// An older agent takes a process that has just ended for one that it cannot see.
+// An agent may take a process that has just ended for one that it cannot see.
 TEST(CompanionsTest, OneThatExitsWhileItIsAskedPausesTheRollout) {
   for (const auto code : {OperationErrorCode::kInvalidProject, OperationErrorCode::kInternal}) {
     Harness h = AskingForItsStatus();
@@ -202,7 +202,8 @@ TEST(Companions, AllStopThenOneStartsThenTheOther) {
   EXPECT_THAT(OfCompanions(h),
               ElementsAre("PullImage dash@h1", "PullImage dash@h2", "StopService dash@h1",
                           "StopService dash@h2", "SetImage dash@h1", "SetImage dash@h2",
-                          "UpService dash@h1", "UpService dash@h2"));
+                          "UpService dash@h1", "AwaitAnswer dash@h1", "UpService dash@h2",
+                          "AwaitAnswer dash@h2"));
   EXPECT_EQ(h.companions["dash@h1"].file_image, std::string(kDashboards) + ":" + kNew);
 }
 
@@ -235,7 +236,8 @@ TEST(Companions, ARollbackTakesThemBack) {
   EXPECT_THAT(OfCompanions(h),
               ElementsAre("PullImage dash@h1", "PullImage dash@h2", "StopService dash@h1",
                           "StopService dash@h2", "SetImage dash@h1", "SetImage dash@h2",
-                          "UpService dash@h1", "UpService dash@h2"));
+                          "UpService dash@h1", "AwaitAnswer dash@h1", "UpService dash@h2",
+                          "AwaitAnswer dash@h2"));
   for (const char* name : {"dash@h1", "dash@h2"}) {
     EXPECT_EQ(h.companions[name].file_image, std::string(kDashboards) + ":" + kOld) << name;
   }
@@ -257,7 +259,10 @@ TEST(Companions, TheSecondStartsOnlyOnceTheFirstIsHealthy) {
   h.companions["dash@h1"].boot = Boot::kHangs;
   h.Ask(Request::kStart);
   h.Run([&] { return h.Count("UpService dash@h1") == 1; });
-  h.Run([&] { return h.rollout().companions[0].progress_mark == "running, starting"; });
+  h.Run([&] {
+    return h.rollout().companions[0].wait &&
+           h.rollout().companions[0].wait->reason.find("health check") != std::string::npos;
+  });
   EXPECT_EQ(h.Count("UpService dash@h2"), 0);
   ASSERT_TRUE(h.rollout().companions[0].wait.has_value());
   EXPECT_THAT(h.rollout().companions[0].wait->reason, HasSubstr("health check"));

@@ -131,7 +131,8 @@ TEST(OwnRepositoryTest, OneThatDoesNotVerifyEndsTheUpgradeAndGoesAway) {
   EXPECT_THAT(h.rollout().reason, HasSubstr("Nothing was stopped: fix the cause"));
   EXPECT_THAT(deleted, ElementsAre(DeleteSnapshot{kOwn, "drover-7f3c9a1e", true}));
   EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("remain in /snap/drover-7f3c9a1e")));
-  for (const std::string& verb : h.verbs()) EXPECT_THAT(verb, HasSubstr("PullImage"));
+  for (const std::string& verb : h.verbs())
+    EXPECT_THAT(verb, ::testing::MatchesRegex("(PullImage|TrialStart) .*"));
 }
 
 TEST(OwnRepositoryTest, AnAdoptedUpgradeGoesOnWhereItsSnapshotIs) {

@@ -3,7 +3,6 @@
 
 #include <gmock/gmock.h>
 
-#include "common/base/capabilities.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -38,7 +37,6 @@ class RehearsalTest : public ::testing::Test {
     }
     for (HostView& host : world_.hosts) {
       host.memory_available_bytes = 8ULL << 30;
-      host.capabilities.insert(capability::kIsolatedRehearsal);
     }
   }
 
@@ -95,12 +93,12 @@ TEST_F(RehearsalTest, ItsSettingsAlsoGoIntoTheFileThatTheNodesRead) {
   EXPECT_THAT(plan.settings_files, Contains("/etc/search/opensearch.yml"));
 }
 
-TEST_F(RehearsalTest, AnAgentThatCannotIsolateTheNodeIsNotUsed) {
-  world_.hosts[0].capabilities.clear();
-  world_.hosts[1].capabilities.clear();
+TEST_F(RehearsalTest, AnOlderAgentIsNotUsed) {
+  world_.hosts[0].protocol = 0;
+  world_.hosts[1].protocol = 0;
   EXPECT_EQ(Good().host, "h3");
-  world_.hosts[2].capabilities.clear();
-  ExpectRefused(StatusCode::kFailedPrecondition, "upgrade drover-agent");
+  world_.hosts[2].protocol = 0;
+  ExpectRefused(StatusCode::kFailedPrecondition, "drover host add h3");
 }
 
 TEST_F(RehearsalTest, TheSampleHasTheSmallestOfEachVersionAndPlugin) {

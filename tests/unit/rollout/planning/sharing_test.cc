@@ -70,7 +70,7 @@ TEST(SharedVersion, DashboardsThatNobodyNamedFollowTheLastMember) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
-  EXPECT_EQ(h.verbs().back(), "UpService dashboards@h1");
+  EXPECT_EQ(h.verbs().back(), "AwaitAnswer dashboards@h1");
   for (const auto& [name, member] : h.members) {
     EXPECT_EQ(member.running_version, kNew) << name;
     EXPECT_EQ(h.Count("StopService " + name), 1) << name;
@@ -223,8 +223,7 @@ TEST(SharedVersion, AnEndSaysWhoseFileIsAheadAlsoOfWhatIsNotSeen) {
   EXPECT_THAT(outcome, Contains(HasSubstr("the file of os-1 names 2.19.1, as os-2")));
 }
 
-// An agent of before does not say what an edit would do: what it denies counts.
-TEST(SharedVersion, AnAgentOfBeforeRefusesItAsItDid) {
+TEST(SharedVersion, ADenialCountsWithoutAnEdit) {
   World world = SharedWorld();
   ProjectView& project = testing::Project(world, "h1");
   project.edits.clear();

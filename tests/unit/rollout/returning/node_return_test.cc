@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/base/capabilities.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "tests/unit/rollout/harness.h"
 
@@ -16,7 +15,7 @@ using ::testing::UnorderedElementsAre;
 class NodeReturnTest : public ::testing::Test {
  protected:
   NodeReturnTest() {
-    for (HostView& host : world_.hosts) host.capabilities.insert(capability::kNodeReturn);
+    testing::AllowReturns(world_);
     for (auto& [key, project] : world_.projects) project.services[0].backup.emplace();
   }
 
@@ -114,12 +113,12 @@ TEST_F(NodeReturnTest, AFailedBackupPausesOnce) {
 }
 
 TEST_F(NodeReturnTest, ThePlanNamesTheNodesThatCannotReturn) {
-  world_.hosts[0].capabilities.erase(capability::kNodeReturn);
+  testing::Project(world_, "h1").services[0].return_obstacle = "its policy lacks CopyVolume";
   world_.projects[{"h2", "search"}].services[0].backup = {.copied_bytes = uint64_t{4} << 30};
   EXPECT_THAT(DescribeMissingReturns(MakeIt()),
               UnorderedElementsAre(
                   HasSubstr("os-2: too much of the data cannot be backed up with hard links"),
-                  HasSubstr("os-1: the host needs a newer drover-agent")));
+                  HasSubstr("os-1: its policy lacks CopyVolume")));
   Harness h = FailingAt(2);
   h.Run();
   EXPECT_EQ(h.Count("CopyVolume os-1") + h.Count("CopyVolume os-2"), 0);

@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/base/capabilities.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/returning/return_to_service.h"
@@ -17,9 +16,7 @@ using testing::Harness;
 using ::testing::HasSubstr;
 
 Harness Safeguarded(PlanRequest request, Strategy strategy, World world = testing::HealthyWorld()) {
-  for (HostView& host : world.hosts) {
-    host.capabilities.insert({capability::kStartChecks, capability::kLinkedBackups});
-  }
+  testing::AllowReturns(world);
   request.strategy = strategy;
   StatusOr<Plan> plan = MakePlan(PlanId("7f3c9a1e"), request, testing::HealthySpec(), world, {});
   EXPECT_TRUE(plan.ok()) << plan.status();

@@ -1,6 +1,5 @@
 // Situations that used to have no way out, and the cluster that a rollout talks to.
 #include <gmock/gmock.h>
-#include "common/base/capabilities.h"
 #include "common/base/words.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -41,7 +40,6 @@ Harness FailedRollback(const Harness& upgrade) {
 Harness RevertOf(const Harness& rollback, const Harness& upgrade) {
   Plan plan = DraftRevert(PlanId("c0c0c0c0"), rollback.rollout(), upgrade.rollout(), HealthySpec());
   World world = upgrade.world;
-  for (HostView& host : world.hosts) host.capabilities.insert(capability::kRetainedRestore);
   for (const PlannedMember& member : plan.members) {
     world.hosts_with_copies_told.insert(member.host);
     world.cold_copies.insert(CopyName(member, "drover-b0b0b0b0"));
@@ -125,14 +123,11 @@ TEST(RevertTest, OfTierOneOnlyTheRebuiltNodeStops) {
   EXPECT_EQ(h.members.at(name).running_version, kNew);
 }
 
-TEST(RevertTest, NeedsTheDataAndAnAgentThatCanMoveIt) {
+TEST(RevertTest, NeedsTheData) {
   const Harness upgrade = Finished(Harness());
   Harness h = RevertOf(FailedRollback(upgrade), upgrade);
   h.world.cold_copies.clear();
   EXPECT_THAT(CheckRetainedData(*h.rollout().plan, h.world).evidence, HasSubstr("no longer on"));
-  for (HostView& host : h.world.hosts) host.capabilities.clear();
-  EXPECT_THAT(CheckRetainedData(*h.rollout().plan, h.world).remedy,
-              HasSubstr("upgrade drover-agent"));
 }
 
 TEST(RevertTest, OfSeveralAttemptsTheFirstHasTheData) {

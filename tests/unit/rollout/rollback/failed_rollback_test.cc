@@ -23,7 +23,7 @@ class FailedRollbackTest : public ::testing::Test {
     ASSERT_EQ(h.rollout().phase, Phase::kPaused) << h.rollout().reason;
   }
 
-  // On `host`, or on all. Older agents never report `nothing_moved`.
+  // On `host`, or on all.
   static Harness::Override FailMoves(bool nothing_moved = true, const std::string& host = "") {
     return [=](const Outstanding& o) -> std::optional<EventBody> {
       const auto* start = std::get_if<StartOperation>(&o.action);

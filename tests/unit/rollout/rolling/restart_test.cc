@@ -44,7 +44,8 @@ TEST(Restart, EachMemberIsMadeAgainFromTheImageThatItHas) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
-  EXPECT_THAT(h.verbs(), ElementsAre("StopService os-2", "UpService os-2", "StopService os-3",
+  EXPECT_THAT(h.verbs(), ElementsAre("TrialStart os-2", "TrialStart os-3", "TrialStart os-1",
+                                     "StopService os-2", "UpService os-2", "StopService os-3",
                                      "UpService os-3", "StopService os-1", "UpService os-1"));
   EXPECT_FALSE(h.stopped_before_snapshot);
   EXPECT_EQ(h.most_down, 1u);
@@ -142,13 +143,14 @@ Harness Lingers(const std::string& state) {
 TEST(Restart, AMemberThatSomebodyElseStartedIsStoppedAtItsGateAgain) {
   const Harness h = Lingers("running");
   EXPECT_THAT(h.KindsSaid(), Contains("member.runs"));
-  EXPECT_THAT(h.verbs(), ElementsAre("StopService os-2", "StopService os-2", "UpService os-2"));
+  EXPECT_THAT(h.verbs(), ElementsAre("TrialStart os-2", "StopService os-2", "StopService os-2",
+                                     "UpService os-2"));
 }
 
 TEST(Restart, AMemberThatLingersInTheClusterIsNotWaitedForForEver) {
   const Harness h = Lingers("exited");
   EXPECT_THAT(h.KindsSaid(), Contains("member.lingers"));
-  EXPECT_THAT(h.verbs(), ElementsAre("StopService os-2", "UpService os-2"));
+  EXPECT_THAT(h.verbs(), ElementsAre("TrialStart os-2", "StopService os-2", "UpService os-2"));
 }
 
 TEST(Restart, OnlyTheMembersThatWereNamed) {
@@ -160,8 +162,8 @@ TEST(Restart, OnlyTheMembersThatWereNamed) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
-  EXPECT_THAT(h.verbs(), ElementsAre("StopService os-3", "UpService os-3", "StopService os-1",
-                                     "UpService os-1"));
+  EXPECT_THAT(h.verbs(), ElementsAre("TrialStart os-3", "TrialStart os-1", "StopService os-3",
+                                     "UpService os-3", "StopService os-1", "UpService os-1"));
 }
 
 TEST(Restart, ANameThatIsNoMemberIsAnErrorThatNamesThem) {

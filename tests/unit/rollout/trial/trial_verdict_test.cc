@@ -61,6 +61,7 @@ TEST(TrialVerdictTest, ATimeoutIsJudgedByItsLogAndByTheRunningDefinition) {
   end.current_trial.outcome = TrialOutcome::kStarted;
   EXPECT_EQ(JudgeTrial(end).verdict, Verdict::kBlock);
   end.current_trial = {};
+  end.trial.hung = true;
   end.trial.log = {"uncaught exception in thread [main]", "SettingsException: unknown setting [a]"};
   EXPECT_EQ(JudgeTrial(end).verdict, Verdict::kBlock);
   EXPECT_THAT(JudgeTrial(end).evidence, HasSubstr("unknown setting [a]"));
