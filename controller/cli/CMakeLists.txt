@@ -25,11 +25,11 @@ drover_room(drover_cli
     commands/fleet/controller.cc commands/fleet/host_maintenance.cc commands/fleet/token.cc
     local/access_change.cc local/calls.cc local/cluster_file.cc local/hints.cc local/local.cc local/login.cc local/planning.cc
     local/policy.cc
-    local/process.cc local/programs.cc local/project.cc local/registry.cc local/startup.cc local/supervisor.cc older_history.cc
+    local/process.cc local/programs.cc local/project.cc local/registry.cc local/startup.cc local/supervisor.cc
     local/data_move.cc local/default_mode.cc commands/rollouts/move_first.cc
     host_add/cluster_plan.cc host_add/clusters.cc host_add/command.cc host_add/controller_service.cc host_add/examine.cc
     host_add/facts.cc host_add/host.cc host_add/install.cc host_add/plan.cc host_add/remote_shell.cc host_add/report.cc
-    host_add/retired_nodes.cc host_add/ssh.cc host_add/this_machine.cc ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc facts.cc
+    host_add/retired_nodes.cc host_add/ssh.cc host_add/this_machine.cc ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc rollout_type.cc
     render/short/wait_log.cc
   DEPENDS drover_args drover_control_proto drover_rpc drover_crypto drover_base drover_yaml)
 

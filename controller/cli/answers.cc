@@ -33,24 +33,15 @@ void MoveTo(Items& all, Items& some) {
   for (auto& one : some) *all.Add() = std::move(one);
 }
 
-// A controller of before has the call with one answer alone.
-bool IsOld(const grpc::Status& status) {
-  return status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
-}
-
 }  // namespace
 
 grpc::Status AllHosts(Connection& connection, Millis timeout, bool brief,
                       v1::ListHostsResponse& all) {
   v1::StreamHostsRequest request;
   request.set_brief(brief);
-  const grpc::Status status = ReadAll<v1::StreamHostsRequest, v1::StreamHostsResponse>(
+  return ReadAll<v1::StreamHostsRequest, v1::StreamHostsResponse>(
       connection.fleet(), &Fleet::StreamHosts, request, timeout,
       [&all](auto& part) { MoveTo(*all.mutable_hosts(), *part.mutable_hosts()); });
-  if (!IsOld(status)) return status;
-  grpc::ClientContext context;
-  SetDeadline(context, timeout);
-  return connection.fleet().ListHosts(&context, {}, &all);
 }
 
 grpc::Status AllClusters(Connection& connection, Millis timeout, v1::DiscoverClustersResponse& all,
@@ -58,15 +49,11 @@ grpc::Status AllClusters(Connection& connection, Millis timeout, v1::DiscoverClu
   v1::StreamClustersRequest request;
   request.set_name(name);
   if (login != nullptr) *request.mutable_login() = *login;
-  const grpc::Status status = ReadAll<v1::StreamClustersRequest, v1::StreamClustersResponse>(
+  return ReadAll<v1::StreamClustersRequest, v1::StreamClustersResponse>(
       connection.fleet(), &Fleet::StreamClusters, request, timeout, [&all](auto& part) {
         MoveTo(*all.mutable_clusters(), *part.mutable_clusters());
         MoveTo(*all.mutable_left_out(), *part.mutable_left_out());
       });
-  if (!IsOld(status)) return status;
-  grpc::ClientContext context;
-  SetDeadline(context, timeout);
-  return connection.clusters().DiscoverClusters(&context, {}, &all);
 }
 
 }  // namespace drover::cli

@@ -7,6 +7,7 @@
 #include "controller/cli/backup/backup.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/completion.h"
+#include "controller/cli/controller_protocol.h"
 #include "controller/cli/examples.h"
 #include "controller/cli/help.h"
 #include "controller/cli/local/default_mode.h"
@@ -325,7 +326,7 @@ Exit Run(const std::vector<std::string>& arguments, Environment& env) {
   const StatusOr<std::unique_ptr<Connection>> connection = Connection::Open(*target);
   if (!connection.ok()) return offline.Fail(connection.status());
   Session session(env, options, connection->get());
-  return selected.run(session);
+  return RunUnlessControllerIsOlder(session, selected.run);
 }
 
 }  // namespace drover::cli

@@ -15,7 +15,7 @@ inline std::unique_ptr<v1::AttentionService::Stub> AttentionStub(Session& sessio
       std::shared_ptr<grpc::ChannelInterface>(), &session.connection().channel()));
 }
 
-// All pages. An older controller has no such list, which is not an error.
+// All pages.
 inline grpc::Status FetchAttention(Session& session,
                                    std::optional<v1::GetAttentionResponse>& list) {
   const auto stub = AttentionStub(session);
@@ -24,7 +24,6 @@ inline grpc::Status FetchAttention(Session& session,
     v1::GetAttentionResponse page;
     grpc::Status status =
         session.Call(*stub, &v1::AttentionService::Stub::GetAttention, request, page);
-    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) return {};
     if (!status.ok()) return status;
     request.set_page_token(page.next_page_token());
     page.clear_next_page_token();

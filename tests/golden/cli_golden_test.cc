@@ -116,11 +116,6 @@ TEST(Plan, Restart) {
 
 TEST(Listing, Status) {
   Expect("cli/status.txt", cli::Print(cli::RenderStatus(Status(), At(0)), At(0)));
-  cli::StatusData down;
-  down.is_short = true;
-  down.attention.emplace();
-  down.clusters.add_clusters()->set_problem("no endpoint answered");
-  EXPECT_TRUE(cli::Print(cli::RenderStatus(down, At(0)), At(0)).starts_with("search does not"));
 }
 
 TEST(Listing, StatusOfAFleetIsOneScreen) {

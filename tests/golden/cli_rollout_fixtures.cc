@@ -220,6 +220,7 @@ v1::Rollout PausedAtCrash() {
   v1::Rollout rollout = Failed();
   rollout.clear_ended_at();
   rollout.clear_outcome();
+  rollout.clear_summary();
   rollout.clear_next_commands();
   rollout = With(rollout, R"pb(
     state: ROLLOUT_STATE_PAUSED
@@ -233,6 +234,12 @@ v1::Rollout PausedAtCrash() {
     outcome: "os-2 on h2 is not in the cluster: its container of registry/opensearch:2.19.1 is exited"
     outcome: "settings: put back"
     outcome: "snapshot: drover-7f3c is kept"
+    summary {
+      notes: "versions: os-3 at 2.17.1; os-1 at 2.19.1"
+      notes: "os-2 on h2 is not in the cluster: its container of registry/opensearch:2.19.1 is exited"
+      notes: "settings: put back"
+      notes: "snapshot: drover-7f3c is kept"
+    }
     next_commands: "drover rollout resume 7f3c9a1e   # after your fix: tries os-2 again"
     next_commands: "drover rollout resume 7f3c9a1e --skip os-2   # go on without it; ends as FAILED"
     next_commands: "drover rollout abort 7f3c9a1e   # starts stopped members again, then ends"
@@ -250,6 +257,7 @@ v1::Rollout PausedAtCrash() {
 v1::Rollout PausedAtTierZero() {
   v1::Rollout rollout = PausedAtCrash();
   rollout.clear_outcome();
+  rollout.clear_summary();
   rollout = With(rollout, R"pb(
     reason: "os-2: UpService on h2: manifest unknown"
     wait {
@@ -306,6 +314,7 @@ v1::Rollout AtCompanions() {
   rollout.set_state(v1::ROLLOUT_STATE_ROLLING);
   rollout.clear_ended_at();
   rollout.clear_outcome();
+  rollout.clear_summary();
   rollout.clear_next_commands();
   return With(rollout, R"pb(
     companions {

@@ -91,7 +91,11 @@ TEST(ShortScreens, AFailureSaysWhetherSearchIsUpThenWhyThenWhatToDo) {
       evidence: "697ebfc37982: unknown setting [a.b]"
       remedy: "fix the cause and try again"
     }
-    actions { kind: ACTION_KIND_OTHER command: "drover rollout show 7f3c9a1e" })pb");
+    actions {
+      kind: ACTION_KIND_OTHER
+      purpose: ACTION_PURPOSE_SHOW
+      command: "drover rollout show 7f3c9a1e"
+    })pb");
   const auto up = Parse<v1::Cluster>(R"pb(version: "2.19.6" health: "yellow")pb");
   Expect("cli/short_refused.txt", ShortEnding(refused, &up));
   const v1::Cluster down;
@@ -124,10 +128,14 @@ TEST(ShortScreens, ARootCauseIsSaidOnceAndReplacesTheLog) {
     reason: "os-2 has exited with code 1: Failed to bind"
     pause_cause: PAUSE_CAUSE_FAILURE
     actions {
+      purpose: ACTION_PURPOSE_RETRY
       command: "drover rollout resume 7f3c9a1e"
       cost: "fails again unless the cause is fixed"
     }
-    actions { command: "drover rollout waive-undo 7f3c9a1e --reason TEXT" })pb");
+    actions {
+      purpose: ACTION_PURPOSE_WAIVE_UNDO
+      command: "drover rollout waive-undo 7f3c9a1e --reason TEXT"
+    })pb");
   for (v1::MemberProgress& node : *rollout.mutable_members()) {
     if (!node.has_failure()) continue;
     *node.mutable_failure() = Parse<v1::MemberFailure>(R"pb(

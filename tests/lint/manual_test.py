@@ -16,8 +16,8 @@ RECOVERY = re.compile(
 SPELL_COMMANDS = {
     # The help.
     "controller/cli/examples.cc", "controller/cli/help.cc",
-    # The words of earlier releases, and a table of templates.
-    "controller/cli/facts.cc", "controller/rollout/wait.cc",
+    # A table of templates.
+    "controller/rollout/wait.cc",
     # Sentences that name a command without its arguments.
     "agent/compose/move/move_command.cc", "agent/compose/move/move_plan.cc", "agent/compose/move/move_run.cc",
     "controller/rollout/planning/paths.cc", "controller/rollout/rollback/undo_validation.cc", "controller/store/database.h",

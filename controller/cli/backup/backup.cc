@@ -179,7 +179,7 @@ Exit RunBackup(Session& session, const BackupArgs& given) {
         "--restic-repository and --restic-password-file.",
         Tone::kWarn);
   }
-  // Not after a refusal: an older controller would apply the count to the backups of upgrades.
+  // A refusal changes nothing.
   return given.upload_only || (!is_taken && exit != Exit::kFailed)
              ? exit
              : KeepNewestBackups(session, args, exit);

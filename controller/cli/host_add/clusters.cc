@@ -247,7 +247,6 @@ class ClusterRegistrar {
   // It is sent with every request, so one that has expired or cannot be read cuts Drover off.
   Status ReplaceBrokenCertificate(const ClusterFile& known, ClusterResult& result) {
     if (known.client_certificate.empty()) return OkStatus();
-    // An older controller cannot try.
     const auto with = TryAccess(session_, known);
     if (!with.ok() || Reaches(*with)) return OkStatus();
     DROVER_ASSIGN_OR_RETURN(const ClusterFile plain, known.WithAdminCertificate("", ""));

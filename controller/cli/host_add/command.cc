@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "controller/cli/answers.h"
+#include "controller/cli/controller_protocol.h"
 #include "controller/cli/host_add/clusters.h"
 #include "controller/cli/host_add/controller_service.h"
 #include "controller/cli/host_add/examine.h"
@@ -69,11 +70,7 @@ grpc::Status ReadFleet(Session& session, FleetFacts& fleet) {
   grpc::Status status = session.Call(connection.fleet(), &Stub::GetController,
                                      v1::GetControllerRequest(), controller);
   if (!status.ok()) return status;
-  if (controller.ca_digest().empty()) {
-    return {grpc::StatusCode::UNIMPLEMENTED,
-            "the controller (" + controller.version() +
-                ") is older than this command: upgrade drover-controller, and restart it"};
-  }
+  if (status = CheckProtocol(session, controller); !status.ok()) return status;
   // Refuses anybody but an admin before a host is changed.
   v1::ListJoinTokensResponse tokens;
   status =

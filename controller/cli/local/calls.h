@@ -33,6 +33,11 @@ StatusOr<Response> Ask(Stub& stub,
 // Null unless the controller listens. A gRPC channel that has failed once would back off.
 std::unique_ptr<Connection> ConnectIfListening(const LocalState& state);
 
+inline StatusOr<v1::GetControllerResponse> GetLocalController(Connection& connection) {
+  return Ask(connection.fleet(), &v1::FleetService::Stub::GetController,
+             v1::GetControllerRequest());
+}
+
 // NOT_FOUND if the local agent is not enrolled.
 StatusOr<v1::Host> GetLocalHost(Connection& connection);
 

@@ -15,6 +15,7 @@
 #include "common/base/words.h"
 #include "controller/cli/backup/restic.h"
 #include "controller/cli/commands/rollouts/plan_args.h"
+#include "controller/cli/controller_protocol.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/default_mode.h"
 #include "controller/cli/local/login.h"
@@ -322,6 +323,7 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
                                                 command.needs().before != nullptr,
                                                 !inspection.DescribeDown(path).empty()));
   }
+  DROVER_RETURN_IF_ERROR(StopOlderPrograms(env, mode.state));
   DROVER_ASSIGN_OR_RETURN(const FileLock client, RegisterClient(mode.state));
   // `drover-agent join` may have held the lock.
   DROVER_RETURN_IF_ERROR(CheckNotInFleet(env, command));
@@ -334,6 +336,9 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
       StartAndConnect(env, mode.state, variables,
                       awaits_report ? inspection.Projects() : std::set<std::string>()));
   Session session(env, options, connection.get(), &mode);
+  DROVER_ASSIGN_OR_RETURN(const v1::GetControllerResponse controller,
+                          GetLocalController(*connection));
+  DROVER_RETURN_IF_ERROR(rpc::FromGrpc(CheckProtocol(session, controller)));
   if (const std::string config = DescribeDockerConfig(env, variables); !config.empty())
     session.Say(config, Tone::kDim);
   if (owners_policy && !path.empty()) session.Say("host policy " + *owners_policy, Tone::kDim);

@@ -179,13 +179,6 @@ std::string PasswordPath(const LocalState& state, const std::string& cluster) {
   return state.Passwords() + "/" + cluster + ".password";
 }
 
-AccessError::AccessError(std::string message, v1::AccessFault kind)
-    : text(std::move(message)), fault(kind) {
-  if (kind != v1::ACCESS_FAULT_UNSPECIFIED) return;
-  if (text.find("(403)") != std::string::npos) fault = v1::ACCESS_FAULT_PERMISSION;
-  if (text.find("(401)") != std::string::npos) fault = v1::ACCESS_FAULT_LOGIN;
-}
-
 bool SkipsLogin(Session& session, const std::string& cluster) {
   const Mode& mode = *session.local();
   return !mode.asks_for_password && session.options().user.empty() &&

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "common/base/local_state.h"
 #include "common/base/status.h"
@@ -18,8 +19,8 @@ std::string PasswordPath(const LocalState& state, const std::string& cluster);
 
 // Why a cluster did not answer the controller.
 struct AccessError {
-  // An older controller sends only the text.
-  explicit AccessError(std::string message = "", v1::AccessFault kind = v1::ACCESS_FAULT_OTHER);
+  explicit AccessError(std::string message = "", v1::AccessFault kind = v1::ACCESS_FAULT_OTHER)
+      : text(std::move(message)), fault(kind) {}
   // The cluster wants other credentials.
   bool IsOfLogin() const {
     return fault == v1::ACCESS_FAULT_LOGIN || fault == v1::ACCESS_FAULT_PERMISSION;

@@ -8,7 +8,6 @@
 
 #include "common/base/words.h"
 #include "controller/cli/commands/campaigns/campaign.h"
-#include "controller/cli/facts.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
@@ -144,7 +143,7 @@ void ExplainImpact(Session& session, const v1::Plan& plan) {
   const auto add = [&](const std::string& text, Tone tone) {
     AppendWrapped(lines, text, 2, tone, view);
   };
-  if (HasDowntime(plan)) {
+  if (plan.has_downtime()) {
     add(std::string("downtime: OpenSearch is unavailable while ") +
             (plan.strategy() == v1::STRATEGY_FULL ? "all nodes restart together"
                                                   : "its only cluster manager restarts"),
@@ -173,7 +172,7 @@ std::optional<Exit> RefuseUnacceptedDowntime(Session& session, const PlanArgs& a
   const Mode* mode = session.local();
   // `apply` and `rollout rollback` name no cluster, and have no such option.
   if (mode == nullptr || args.cluster.empty() || args.adopt || mode->downtime_accepted ||
-      !HasDowntime(plan) || (!args.yes && session.env().CanAsk())) {
+      !plan.has_downtime() || (!args.yes && session.env().CanAsk())) {
     return std::nullopt;
   }
   session.Fail(

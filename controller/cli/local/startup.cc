@@ -6,11 +6,13 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <sstream>
 #include <system_error>
 #include <thread>
 #include <utility>
 
 #include "common/base/files.h"
+#include "common/base/protocol.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/programs.h"
 #include "controller/cli/local/supervisor.h"
@@ -22,6 +24,8 @@ constexpr Millis kStartLimit{120'000};
 // An agent notices a new policy within a second, and then asks Compose about the project.
 constexpr Millis kReportLimit{10'000};
 constexpr Millis kStartPoll{15};
+// The supervisor takes the lock of the clients for moments.
+constexpr Millis kOtherCommandLimit{5'000};
 constexpr int kSupervisorStarts = 3;
 // A socket's path has at most 107 bytes, and the agent has sockets in its subdirectory.
 constexpr size_t kLongestStatePath = 72;
@@ -64,7 +68,47 @@ bool HasReported(const v1::Host& host, const std::set<std::string>& projects) {
   });
 }
 
+bool HasOtherVersion(Arguments program, const std::string& running) {
+  program.emplace_back("--version");
+  const StatusOr<ProcessOutput> installed = RunProcess(program, {});
+  std::string name, version;
+  if (installed.ok() && installed->ok) std::istringstream(installed->text) >> name >> version;
+  return !version.empty() && version != running;
+}
+
+bool RunsReplacedPrograms(const Environment& env, const LocalState& state) {
+  const std::unique_ptr<Connection> connection = ConnectIfListening(state);
+  if (connection == nullptr) return false;
+  const StatusOr<v1::GetControllerResponse> controller = GetLocalController(*connection);
+  if (controller.ok() && !CanUseController(controller->protocol())) {
+    const StatusOr<Arguments> installed = ControllerCommand(env);
+    return installed.ok() && HasOtherVersion(*installed, controller->version());
+  }
+  const StatusOr<v1::Host> host = GetLocalHost(*connection);
+  if (!host.ok() || !host->has_protocol_mismatch()) return false;
+  const StatusOr<std::string> installed = FindProgram(env, "drover-agent");
+  return installed.ok() && HasOtherVersion({*installed}, host->agent_version());
+}
+
 }  // namespace
+
+Status StopOlderPrograms(const Environment& env, const LocalState& state) {
+  const auto deadline = std::chrono::steady_clock::now() + kOtherCommandLimit;
+  for (; RunsReplacedPrograms(env, state); std::this_thread::sleep_for(kStartPoll)) {
+    const auto alone = FileLock::Acquire(state.ClientsLock(), FileLock::Mode::kExclusiveNoWait);
+    if (alone.ok()) {
+      StopPrograms(state);
+      break;
+    }
+    if (alone.status().code() != StatusCode::kAlreadyExists) return alone.status();
+    if (std::chrono::steady_clock::now() > deadline) {
+      return FailedPrecondition(
+          "another drover command still uses the older controller and agent: wait until it has "
+          "ended, or interrupt it, and run this one again");
+    }
+  }
+  return OkStatus();
+}
 
 StatusOr<FileLock> RegisterClient(const LocalState& state) {
   namespace fs = std::filesystem;

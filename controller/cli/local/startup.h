@@ -14,6 +14,11 @@
 
 namespace drover::cli::local {
 
+// Stops the background programs if their protocol number is too low and others are installed, so
+// that StartAndConnect starts those. Open rollouts then go on. Fails while another command runs,
+// because its job would end. Call it before RegisterClient.
+Status StopOlderPrograms(const Environment& env, const LocalState& state);
+
 // Creates the state directory if needed. The supervisor keeps running while the lock is held.
 StatusOr<FileLock> RegisterClient(const LocalState& state);
 

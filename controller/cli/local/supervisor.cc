@@ -280,6 +280,10 @@ std::string FleetIdentityPath(const Environment& env) {
 
 void RestartAgent(const LocalState& state) { Child(state, "agent").Stop(); }
 
+void StopPrograms(const LocalState& state) {
+  for (const char* name : {"supervisor", "agent", "controller"}) Child(state, name).Stop();
+}
+
 Exit Supervise(Environment& env) {
   if (::flock(kInheritedLock, LOCK_EX | LOCK_NB) != 0) {
     LogError(kLogName, "not started by drover: the supervisor's lock is missing");

@@ -26,6 +26,9 @@ std::string FleetIdentityPath(const Environment& env);
 // Stops the agent if it runs; the supervisor starts it again.
 void RestartAgent(const LocalState& state);
 
+// Stops the supervisor, the agent and the controller, and waits for that.
+void StopPrograms(const LocalState& state);
+
 // The programs outlive a supervisor that is killed, and the next one takes them over.
 Exit Supervise(Environment& env);
 

@@ -136,8 +136,7 @@ Lines Waves(const v1::Campaign& campaign, const View& view) {
   for (int i = 0; i < campaign.waves_size(); ++i) {
     const v1::CampaignWave& wave = campaign.waves(i);
     const uint32_t all = std::max(wave.clusters(), 1U);
-    // An older controller reports only how many have finished.
-    const uint32_t done = campaign.total() > 0 ? wave.at_target() : wave.ended();
+    const uint32_t done = wave.at_target();
     const int full = static_cast<int>(done * static_cast<uint32_t>(kBar) / all);
     std::string bar;
     for (int cell = 0; cell < kBar; ++cell) bar += cell < full ? "█" : "░";

@@ -1,9 +1,9 @@
 #include "controller/cli/render/drain.h"
 
 #include "common/base/words.h"
-#include "controller/cli/facts.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/rollout_type.h"
 
 namespace drover::cli {
 

@@ -26,6 +26,7 @@ void AppendField(Lines& out, const std::string& key, const std::string& value) {
 Line HostState(const v1::Host& host) {
   if (host.revoked()) return Line("revoked", Tone::kBad);
   Line line = host.connected() ? Line("connected", Tone::kGood) : Line("lost", Tone::kBad);
+  if (host.has_protocol_mismatch()) line.Add(", needs update", Tone::kWarn);
   if (host.cordoned()) line.Add(", cordoned", Tone::kWarn);
   if (host.has_drain()) line.Add(", ").Add(DrainBadge(host.drain()));
   return line;
@@ -87,6 +88,20 @@ Lines RenderHowToBegin(const std::string& what, const View& view) {
       Line(what + "; start with: drover " + (view.in_fleet ? "host add USER@HOST" : "status ."))};
 }
 
+Lines RenderProtocolMismatches(const google::protobuf::RepeatedPtrField<v1::Host>& hosts,
+                               const View& view) {
+  constexpr size_t kMostHosts = 5;
+  Lines out;
+  size_t count = 0;
+  for (const v1::Host& host : hosts) {
+    if (host.has_protocol_mismatch() && ++count <= kMostHosts)
+      AppendWrapped(out, Sanitize(host.protocol_mismatch()), 0, Tone::kWarn, view);
+  }
+  if (count > kMostHosts)
+    out.emplace_back("and " + Count(count - kMostHosts, "more host"), Tone::kWarn);
+  return out;
+}
+
 Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, const View& view,
                   bool with_revoked) {
   if (hosts.empty()) return RenderHowToBegin("no host has joined yet", view);
@@ -115,6 +130,7 @@ Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, con
   }
   Lines out = table.Fit(view, {"COMPOSE", "DISK", "LAST SEEN", "AGENT"});
   Append(out, notes);
+  Append(out, RenderProtocolMismatches(hosts, view));
   if (hidden > 0) {
     out.emplace_back(Count(hidden, "revoked host") + " not shown: drover host ls --all",
                      Tone::kDim);
@@ -131,12 +147,7 @@ Lines RenderHost(const v1::Host& host, const View& view) {
   AppendField(out, "last seen", host.connected() ? "now" : Ago(host.last_seen(), view.now));
   if (host.connected()) AppendField(out, "connected", Ago(host.connected_since(), view.now));
   AppendField(out, "agent", host.agent_version());
-  if (!host.capabilities().empty()) {
-    AppendField(
-        out, "supports",
-        Joined(std::vector<std::string>(host.capabilities().begin(), host.capabilities().end()),
-               ", "));
-  }
+  AppendField(out, "update", host.protocol_mismatch());
   AppendField(out, "engine", host.engine_version());
   if (!host.engine_error().empty()) {
     out.push_back(Line("engine      ", Tone::kDim).Add(Sanitize(host.engine_error()), Tone::kBad));

@@ -12,6 +12,9 @@ namespace drover::cli {
 // Empty listings say so in a sentence, with the command that would fill them.
 Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, const View& view,
                   bool with_revoked = false);
+// What to update, for the first hosts whose agents have another protocol number.
+Lines RenderProtocolMismatches(const google::protobuf::RepeatedPtrField<v1::Host>& hosts,
+                               const View& view);
 Lines RenderHost(const v1::Host& host, const View& view);
 Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clusters,
                      const View& view);

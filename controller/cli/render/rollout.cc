@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "common/base/words.h"
-#include "controller/cli/facts.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
@@ -266,13 +265,14 @@ Lines NextCommands(const v1::Rollout& rollout, const View& view) {
   out.emplace_back("what you can do now");
   const bool recommends =
       rollout.state() == v1::ROLLOUT_STATE_PAUSED || rollout.state() == v1::ROLLOUT_STATE_FAILED;
-  // An older controller has no next steps, and lists its choice first.
+  // Only the newest rollout of a cluster has next steps. Otherwise the first action is the choice.
   const bool is_chosen = recommends && !rollout.next_steps().empty();
   if (is_chosen) Append(out, RenderNextSteps(rollout.next_steps(), view));
   const size_t first_other = is_chosen ? 0 : 1;
   std::vector<std::string> commands, last;
   for (int i = 0; i < rollout.next_commands_size(); ++i) {
-    const v1::ActionPurpose purpose = PurposeOfNextCommand(rollout, i);
+    const v1::ActionPurpose purpose =
+        i < rollout.actions_size() ? rollout.actions(i).purpose() : v1::ACTION_PURPOSE_UNSPECIFIED;
     const bool only_shows =
         purpose == v1::ACTION_PURPOSE_SHOW || purpose == v1::ACTION_PURPOSE_LIST_EVENTS;
     (recommends && only_shows ? last : commands).push_back(rollout.next_commands(i));

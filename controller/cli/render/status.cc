@@ -24,8 +24,8 @@ constexpr int kMostLooks = 3;
 constexpr Millis kLastingWait{30'000};
 
 bool IsFine(const v1::Host& host) {
-  return host.revoked() ||
-         (host.connected() && !host.cordoned() && !host.has_drain() && host.engine_error().empty());
+  return host.revoked() || (host.connected() && !host.cordoned() && !host.has_drain() &&
+                            host.engine_error().empty() && !host.has_protocol_mismatch());
 }
 
 // One that rolls is shown with its rollout.
@@ -235,14 +235,10 @@ Lines RenderStatus(const StatusData& data, const View& view) {
     for (const v1::Rollout& rollout : data.rollouts.rollouts())
       named = WithServiceNames(named, rollout.members());
     Lines out = RenderHeadOfStatus(data, *data.attention, named);
-    const auto is_silent = [](const v1::Cluster& cluster) {  // from an older controller
-      return !cluster.has_verdict() && cluster.health().empty() && !cluster.problem().empty();
-    };
-    if (data.attention->items().empty() && std::ranges::any_of(data.clusters.clusters(), is_silent))
-      out = {Line("search does not answer at the moment", Tone::kWarn)};
     out.emplace_back();
     AppendClusters(out, data.clusters.clusters(), named);
     AppendDrift(out, data.clusters, named);
+    Append(out, RenderProtocolMismatches(data.hosts.hosts(), named));
     AppendKeptRehearsals(out, data.hosts);
     AppendRollouts(out, data.rollouts, named);
     for (Line& line : out) line = line.Rewritten(named);

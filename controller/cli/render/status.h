@@ -19,7 +19,7 @@ struct StatusData {
   v1::ListClustersResponse clusters;
   v1::ListRolloutsResponse rollouts;
   v1::ListCampaignsResponse campaigns;
-  // Not set if the controller is too old to provide it.
+  // Not set if the database is down.
   std::optional<v1::GetAttentionResponse> attention;
   // Set if the controller cannot read its database: only `controller` and `hosts` are known.
   bool database_down = false;

@@ -40,7 +40,7 @@ Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, co
         cluster->version().empty() ? "" : (is_plain ? ", on " : runs) + cluster->version();
     say(" " + cluster->verdict().text() + version + ".", ToneOfVerdict(cluster->verdict().state()));
     Append(out, RenderLostAccess(*cluster, 0, view));
-  } else if (cluster->health().empty()) {  // a service, or an older controller
+  } else if (cluster->health().empty()) {  // a service
     say(" is DOWN, or does not answer Drover.", Tone::kBad);
   } else if (cluster->health() == "red") {
     say(" runs " + cluster->version() + ", but some indexes are unavailable.", Tone::kBad);

@@ -32,11 +32,6 @@ class SecuredClusterService final : public v1::ClusterService::Service {
     response->add_clusters()->set_file(registered.text);
     return {};
   }
-  grpc::Status DiscoverClusters(grpc::ServerContext*, const v1::DiscoverClustersRequest*,
-                                v1::DiscoverClustersResponse* response) override {
-    response->add_clusters()->set_file(kDiscoveredFile);
-    return {};
-  }
   grpc::Status ApplyCluster(grpc::ServerContext*, const v1::ApplyClusterRequest* request,
                             v1::ApplyClusterResponse*) override {
     registered = ClusterFile::Parse(request->file(), "").value();
@@ -69,6 +64,16 @@ class SecuredClusterService final : public v1::ClusterService::Service {
   bool requires_certificate = false;
 };
 
+class DiscoveringFleet final : public v1::FleetService::Service {
+  grpc::Status StreamClusters(grpc::ServerContext*, const v1::StreamClustersRequest*,
+                              grpc::ServerWriter<v1::StreamClustersResponse>* writer) override {
+    v1::StreamClustersResponse found;
+    found.add_clusters()->set_file(kDiscoveredFile);
+    writer->Write(found);
+    return {};
+  }
+};
+
 class AdminCertificateTest : public testing::Test {
  protected:
   AdminCertificateTest() {
@@ -81,6 +86,7 @@ class AdminCertificateTest : public testing::Test {
     server_ = grpc::ServerBuilder()
                   .AddListeningPort(address, grpc::InsecureServerCredentials())
                   .RegisterService(&service_)
+                  .RegisterService(&fleet_)
                   .BuildAndStart();
     connection_ = Connection::Open({address, "", "", ""}).value();
     file_ = ClusterFile::Parse(kDiscoveredFile, "").value();
@@ -104,6 +110,7 @@ class AdminCertificateTest : public testing::Test {
 
   const std::filesystem::path directory_ = std::filesystem::current_path();
   SecuredClusterService service_;
+  DiscoveringFleet fleet_;
   ClusterFile& file_ = service_.registered;
   SystemClock clock_;
   std::ostringstream output_;

@@ -228,16 +228,6 @@ TEST_F(ArgsTest, TokenPrintsTheJoinCommandAlone) {
   EXPECT_EQ(Run({"token", "create", "--ttl", "long"}).exit, Exit::kError);
 }
 
-TEST_F(ArgsTest, AControllerWithOnlySingleUseTokensIsNamedAsTheCause) {
-  fleet_.token.set_token("DROVER-1-abc-def");
-  for (const Result& result : {Run({"token", "create", "--uses", "5"}), Run({"token", "ls"}),
-                               Run({"token", "revoke", "abc"})}) {
-    EXPECT_EQ(result.exit, Exit::kError);
-    EXPECT_EQ(result.out, "");
-    EXPECT_TRUE(Has(result.err, "single-use"));
-  }
-}
-
 TEST_F(ArgsTest, LogsNeedThreeParts) {
   EXPECT_TRUE(Has(Run({"logs", "h1/search"}).err, "expected HOST/PROJECT/SERVICE"));
   EXPECT_TRUE(Has(Run({"logs", "h1//opensearch"}).err, "expected HOST/PROJECT/SERVICE"));
@@ -287,7 +277,7 @@ TEST_F(ArgsTest, ClusterApplyTakesSeveralFilesOrNone) {
 }
 
 TEST_F(ArgsTest, DiscoverWritesOneFileAndNoneOver) {
-  v1::DiscoveredCluster& cluster = *clusters_.discovered.add_clusters();
+  v1::DiscoveredCluster& cluster = *fleet_.discovered.add_clusters();
   cluster.set_name("search");
   cluster.set_file("name: search\n");
   cluster.add_notes("fill in auth");
@@ -297,7 +287,7 @@ TEST_F(ArgsTest, DiscoverWritesOneFileAndNoneOver) {
   EXPECT_EQ(Run({"cluster", "discover", "-o", Path("c.yaml")}).exit, Exit::kOk);
   EXPECT_EQ(*ReadFile(Path("c.yaml")), "name: search\n");
   EXPECT_EQ(Run({"cluster", "discover", "-o", Path("c.yaml")}).exit, Exit::kError);
-  clusters_.discovered.add_clusters()->set_name("logs");
+  fleet_.discovered.add_clusters()->set_name("logs");
   const Result two = Run({"cluster", "discover", "-o", Path("d.yaml")});
   EXPECT_TRUE(Has(two.err, "more than one cluster found: search, logs")) << two.err;
   EXPECT_TRUE(Has(Run({"cluster", "discover", "-o", "json"}).err, "--output json"));
@@ -306,7 +296,7 @@ TEST_F(ArgsTest, DiscoverWritesOneFileAndNoneOver) {
 TEST_F(ArgsTest, DiscoverUpdatesOnlyMembersAndEndpoints) {
   const std::string endpoints = "endpoints: [http://a, http://b]\n",
                     members = "members:\n  - {host: a}\n  - {host: b}\n";
-  v1::DiscoveredCluster& cluster = *clusters_.discovered.add_clusters();
+  v1::DiscoveredCluster& cluster = *fleet_.discovered.add_clusters();
   cluster.set_name("search");
   cluster.set_file("name: search\n" + endpoints + "# snapshot: x\n" + members + "rules: {}\n");
   const auto update = [this](const std::string& text) {
@@ -324,9 +314,9 @@ TEST_F(ArgsTest, DiscoverUpdatesOnlyMembersAndEndpoints) {
 }
 
 TEST_F(ArgsTest, DiscoverNamesWhatItLeavesOutAndAnswersForItByName) {
-  clusters_.discovered.add_clusters()->set_name("search");
-  clusters_.discovered.add_left_out("h1/port (os) runs OpenSearch: its folder is not on this host");
-  clusters_.discovered.add_left_out("host h2 is not connected");
+  fleet_.discovered.add_clusters()->set_name("search");
+  fleet_.discovered.add_left_out("h1/port (os) runs OpenSearch: its folder is not on this host");
+  fleet_.discovered.add_left_out("host h2 is not connected");
   const Result all = Run({"cluster", "discover"});
   EXPECT_EQ(all.exit, Exit::kOk);
   EXPECT_TRUE(Has(all.err, "skipped: h1/port")) << all.err;

@@ -40,6 +40,7 @@ v1::Campaign Sample() {
     wave.set_name(name);
     wave.set_clusters(static_cast<uint32_t>(all));
     wave.set_ended(static_cast<uint32_t>(ended));
+    wave.set_at_target(static_cast<uint32_t>(ended));
   }
   campaign.mutable_waves(0)->mutable_soak()->set_seconds(86'400);
   campaign.mutable_waves(0)->set_soak_state(v1::SOAK_STATE_PASSED);
@@ -217,7 +218,6 @@ TEST_F(CampaignCliTest, TheConfirmationNamesTheCanary) {
 }
 
 TEST_F(CampaignCliTest, ApprovesOrSkipsOneCluster) {
-  EXPECT_THAT(Run({"rollout", "approve", "5e21", "--cluster", "a"}).err, HasSubstr("too old"));
   campaigns_.campaign.set_total(200);
   EXPECT_EQ(Run({"rollout", "approve", "5e21", "--cluster", "a"}).exit, Exit::kOk);
   EXPECT_EQ(campaigns_.asked.cluster(), "a");

@@ -1,5 +1,4 @@
 // Screens and decisions follow the controller's fields, however its sentences are worded.
-#include "controller/cli/facts.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -39,10 +38,9 @@ class FactsTest : public ::testing::Test {
   View view_;
 };
 
-TEST_F(FactsTest, ACommandsWordsCountOnlyWithoutAPurpose) {
+TEST_F(FactsTest, ACommandsWordsDoNotCount) {
   v1::Action& action = *rollout_.add_actions();
   action.set_command("drover rollout abort 7f");
-  EXPECT_THAT(Ending(), HasSubstr("To end it here:"));
   action.set_purpose(v1::ACTION_PURPOSE_WAIVE_UNDO);
   EXPECT_THAT(Ending(), HasSubstr("If you undid the hooks by hand:"));
 }
@@ -66,19 +64,6 @@ TEST_F(FactsTest, AStalePlanNamesItsFirstChangesAndNoCheck) {
   check.set_verdict(v1::VERDICT_BLOCK);
   check.set_evidence("every node runs it already");
   EXPECT_THAT(Ending(), AllOf(HasSubstr("change 4\n  and 5 more"), Not(HasSubstr("already"))));
-}
-
-TEST_F(FactsTest, AWarningMeansDowntimeOnlyForAnOlderController) {
-  v1::Plan plan;
-  v1::CheckResult& check = *plan.add_checks();
-  check.set_id("P5");
-  check.set_verdict(v1::VERDICT_WARN);
-  EXPECT_TRUE(HasDowntime(plan));
-  plan.set_has_downtime(false);
-  EXPECT_FALSE(HasDowntime(plan));
-  plan.clear_checks();
-  plan.set_has_downtime(true);
-  EXPECT_TRUE(HasDowntime(plan));
 }
 
 TEST_F(FactsTest, ASnapshotsDurationHasAUnit) {

@@ -35,8 +35,7 @@ class FakeCampaigns final : public v1::CampaignService::Service {
   }
   grpc::Status ListCampaigns(grpc::ServerContext*, const v1::ListCampaignsRequest*,
                              v1::ListCampaignsResponse* response) override {
-    if (campaign.id().empty()) return grpc::Status(grpc::StatusCode::UNIMPLEMENTED, "too old");
-    *response->add_campaigns() = campaign;
+    if (!campaign.id().empty()) *response->add_campaigns() = campaign;
     return grpc::Status::OK;
   }
   grpc::Status AskCampaign(grpc::ServerContext*, const v1::AskCampaignRequest* request,

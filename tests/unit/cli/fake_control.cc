@@ -32,13 +32,12 @@ CliTest::~CliTest() {
   std::filesystem::remove_all(folder_);
 }
 
-void CliTest::StartServer(grpc::Service* extra) {
+void CliTest::StartServer() {
   grpc::ServerBuilder builder;
-  if (extra != nullptr) builder.RegisterService(extra);
   builder.AddListeningPort("unix:" + Path("control.sock"), grpc::InsecureServerCredentials());
-  for (grpc::Service* service :
-       std::initializer_list<grpc::Service*>{&rollouts_, &campaigns_, &fleet_, &clusters_,
-                                             &indexes_, &snapshots_, &rehearsals_, &events_}) {
+  for (grpc::Service* service : std::initializer_list<grpc::Service*>{
+           &rollouts_, &campaigns_, &fleet_, &clusters_, &indexes_, &snapshots_, &rehearsals_,
+           &events_, &attention_}) {
     builder.RegisterService(service);
   }
   server_ = builder.BuildAndStart();

@@ -15,6 +15,7 @@
 #include "controller/cli/app.h"
 #include "controller/cli/connection.h"
 #include "tests/unit/cli/fake_campaigns.h"
+#include "tests/unit/cli/fake_fleet.h"
 
 namespace drover::cli {
 
@@ -96,95 +97,9 @@ class FakeRollouts final : public v1::RolloutService::Service {
   }
 };
 
-class FakeFleet final : public v1::FleetService::Service {
- public:
-  v1::ListHostsResponse hosts;
-  // Without any it is a controller of before, which has no such calls.
-  std::vector<v1::StreamHostsResponse> host_parts;
-  std::vector<v1::StreamClustersResponse> cluster_parts;
-  bool brief = false;  // was asked for
-  v1::CreateJoinTokenResponse token;
-  std::vector<v1::TailLogResponse> log;
-  v1::TailLogRequest log_request;
-  std::atomic<int> revoked = 0;
-  v1::ListLeftoversRequest leftovers_request;
-  v1::ListLeftoversResponse leftovers;
-  v1::RemoveLeftoverRequest removal;
-
-  grpc::Status GetController(grpc::ServerContext*, const v1::GetControllerRequest*,
-                             v1::GetControllerResponse* response) override {
-    response->set_version("0.1.0");
-    return grpc::Status::OK;
-  }
-  grpc::Status ListHosts(grpc::ServerContext*, const v1::ListHostsRequest*,
-                         v1::ListHostsResponse* response) override {
-    *response = hosts;
-    return grpc::Status::OK;
-  }
-  grpc::Status StreamHosts(grpc::ServerContext*, const v1::StreamHostsRequest* request,
-                           grpc::ServerWriter<v1::StreamHostsResponse>* writer) override {
-    brief = request->brief();
-    return WriteAll(host_parts, *writer);
-  }
-  grpc::Status StreamClusters(grpc::ServerContext*, const v1::StreamClustersRequest*,
-                              grpc::ServerWriter<v1::StreamClustersResponse>* writer) override {
-    return WriteAll(cluster_parts, *writer);
-  }
-  grpc::Status GetHost(grpc::ServerContext*, const v1::GetHostRequest* request,
-                       v1::GetHostResponse* response) override {
-    for (const v1::Host& host : hosts.hosts()) {
-      if (host.name() != request->host()) continue;
-      *response->mutable_host() = host;
-      return grpc::Status::OK;
-    }
-    return grpc::Status(grpc::StatusCode::NOT_FOUND,
-                        "no host `" + request->host() + "`; there is h1, h2");
-  }
-  grpc::Status CreateJoinToken(grpc::ServerContext*, const v1::CreateJoinTokenRequest* request,
-                               v1::CreateJoinTokenResponse* response) override {
-    token_ttl = request->ttl().seconds();
-    *response = token;
-    return grpc::Status::OK;
-  }
-  grpc::Status RevokeHost(grpc::ServerContext*, const v1::RevokeHostRequest* request,
-                          v1::RevokeHostResponse* response) override {
-    ++revoked;
-    response->mutable_host()->set_name(request->host());
-    return grpc::Status::OK;
-  }
-  grpc::Status ListLeftovers(grpc::ServerContext*, const v1::ListLeftoversRequest* request,
-                             v1::ListLeftoversResponse* response) override {
-    leftovers_request = *request;
-    *response = leftovers;
-    return grpc::Status::OK;
-  }
-  grpc::Status RemoveLeftover(grpc::ServerContext*, const v1::RemoveLeftoverRequest* request,
-                              v1::RemoveLeftoverResponse*) override {
-    removal = *request;
-    return grpc::Status::OK;
-  }
-  grpc::Status TailLog(grpc::ServerContext*, const v1::TailLogRequest* request,
-                       grpc::ServerWriter<v1::TailLogResponse>* writer) override {
-    log_request = *request;
-    for (const v1::TailLogResponse& part : log) writer->Write(part);
-    return grpc::Status::OK;
-  }
-
-  std::atomic<int64_t> token_ttl = 0;
-
- private:
-  template <typename Part>
-  static grpc::Status WriteAll(const std::vector<Part>& parts, grpc::ServerWriter<Part>& writer) {
-    if (parts.empty()) return grpc::Status(grpc::StatusCode::UNIMPLEMENTED, "");
-    for (const Part& part : parts) writer.Write(part);
-    return grpc::Status::OK;
-  }
-};
-
 class FakeClusters final : public v1::ClusterService::Service {
  public:
   v1::ListClustersResponse clusters;
-  v1::DiscoverClustersResponse discovered;
   v1::CheckClusterResponse checks;
   v1::ListChecksResponse definitions;
   grpc::Status apply_status, validate_status;
@@ -229,11 +144,6 @@ class FakeClusters final : public v1::ClusterService::Service {
     then_hang();
     while (!context->IsCancelled()) std::this_thread::yield();
     return grpc::Status::CANCELLED;
-  }
-  grpc::Status DiscoverClusters(grpc::ServerContext*, const v1::DiscoverClustersRequest*,
-                                v1::DiscoverClustersResponse* response) override {
-    *response = discovered;
-    return grpc::Status::OK;
   }
   grpc::Status CheckCluster(grpc::ServerContext*, const v1::CheckClusterRequest* request,
                             v1::CheckClusterResponse* response) override {
@@ -419,7 +329,7 @@ class CliTest : public testing::Test {
   CliTest();
   ~CliTest() override;
 
-  void StartServer(grpc::Service* extra = nullptr);
+  void StartServer();
   void StopServer();
   // The socket is chosen by DROVER_ADDRESS.
   Result Run(const std::vector<std::string>& arguments);
@@ -427,6 +337,7 @@ class CliTest : public testing::Test {
 
   FakeRollouts rollouts_;
   FakeCampaigns campaigns_;
+  FakeAttention attention_;
   FakeFleet fleet_;
   FakeClusters clusters_;
   FakeIndexes indexes_;

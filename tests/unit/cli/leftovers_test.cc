@@ -22,6 +22,7 @@ class LeftoversTest : public CliTest {
     snapshot->set_rollout("1");
     v1::LeftoversUnseen* unseen = fleet_.leftovers.add_unseen();
     unseen->set_what("host h3");
+    unseen->set_host("h3");
     unseen->set_reason("its agent is not connected");
   }
   void Add(v1::LeftoverKind kind, const std::string& host, const std::string& name,

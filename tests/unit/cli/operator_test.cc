@@ -57,7 +57,7 @@ class OperatorCliTest : public CliTest {
     variables_["USER"] = "root";
     grpc::ServerBuilder builder;
     builder.AddListeningPort("unix:" + Path("access.sock"), grpc::InsecureServerCredentials());
-    builder.RegisterService(&access_);
+    builder.RegisterService(&access_).RegisterService(&own_fleet_);
     server_ = builder.BuildAndStart();
   }
   ~OperatorCliTest() override { server_->Shutdown(); }
@@ -71,6 +71,7 @@ class OperatorCliTest : public CliTest {
 
   const std::string file_ = Path("alice.pem");
   FakeAccess access_;
+  FakeFleet own_fleet_;
   std::unique_ptr<grpc::Server> server_;
 };
 

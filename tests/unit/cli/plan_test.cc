@@ -71,14 +71,12 @@ TEST_F(PlanTest, UpgradeRunsToItsEnd) {
   EXPECT_TRUE(interrupts_.work_requested());
 }
 
-TEST_F(PlanTest, FromFilesStartsNothingIfNothingDiffersOrTheControllerIsOlder) {
+TEST_F(PlanTest, FromFilesStartsNothingIfNothingDiffers) {
   const std::vector<std::string> command = {"upgrade", "search-prod", "--from-files",
                                             "--yes",   "-o",          "json"};
-  const Result older = Run(command);
-  EXPECT_TRUE(created_.from_files());
-  EXPECT_TRUE(Has(older.err, "does not support --from-files")) << older.err;
   plan_.set_changed(false);
   const Result result = Run(command);
+  EXPECT_TRUE(created_.from_files());
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
   EXPECT_TRUE(Has(result.out, "\"changed\": false")) << result.out;
   EXPECT_EQ(started_, "");
@@ -337,13 +335,6 @@ TEST_F(PlanTest, OneReasonServesAWaiverAndAnOwnBackup) {
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
   EXPECT_EQ(created_.waive_reason(), "restored last week");
   EXPECT_EQ(created_.own_backup_reason(), "restored last week");
-}
-
-TEST_F(PlanTest, ARestartOffersNoStrategyAndTakesTheOneThereIs) {
-  const Result help = Run({"help", "restart"});
-  EXPECT_TRUE(Has(help.out, "--members")) << help.out;
-  EXPECT_FALSE(Has(help.out, "--strategy")) << help.out;
-  EXPECT_EQ(Run({"restart", "search-prod", "--strategy", "rolling", "--yes"}).exit, Exit::kOk);
 }
 
 TEST_F(PlanTest, AWaivedCheckIsShownWithWhoAndWhy) {

@@ -43,8 +43,7 @@ TEST_F(RehearseTest, APassIsSaidWithEachIndex) {
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
   EXPECT_THAT(result.out, AllOf(HasSubstr("IN 3.8.0"), HasSubstr("logs"), HasSubstr("green"),
                                 HasSubstr("1713"), HasSubstr("1800")));
-  EXPECT_THAT(result.out, AllOf(HasSubstr(".opendistro_security is skipped"),
-                                HasSubstr("No search or write was compared")));
+  EXPECT_THAT(result.out, HasSubstr(".opendistro_security is skipped"));
   EXPECT_THAT(result.err, AllOf(HasSubstr("drover-rehearsal-ab12"), HasSubstr("passed: 3.8.0")));
   EXPECT_EQ(rehearsals_.asked.cluster(), "search");
   EXPECT_EQ(rehearsals_.asked.sample(), 2U);

@@ -41,57 +41,6 @@ TEST_F(RolloutListTest, ACutListSaysHowToContinue) {
 TEST_F(RolloutListTest, ChecksTheStateFilter) {
   EXPECT_EQ(Run({"rollout", "ls", "--all", "--state", "open,FAILED"}).exit, Exit::kOk);
   EXPECT_THAT(Run({"rollout", "ls", "--state", "stuck"}).err, HasSubstr("unknown state 'stuck'"));
-  // Like an older controller, the fake ignores the filter.
-  EXPECT_THAT(Run({"rollout", "ls", "--state", "failed"}).err, HasSubstr("cannot filter"));
-}
-
-TEST_F(RolloutListTest, RollbackPassesOverRestartsAndRefusedUpgrades) {
-  clusters_.clusters.add_clusters()->set_name("search");
-  std::vector<std::pair<v1::RolloutKind, v1::RolloutState>> newest = {
-      {v1::ROLLOUT_KIND_RESTART, v1::ROLLOUT_STATE_SUCCEEDED},
-      {v1::ROLLOUT_KIND_UPGRADE, v1::ROLLOUT_STATE_FAILED}};
-  rollouts_.list = [&newest](const auto&, v1::ListRolloutsResponse& response) {
-    for (const auto& [kind, state] : newest) {
-      v1::Rollout* rollout = response.add_rollouts();
-      rollout->set_id("number" + std::to_string(response.rollouts_size()));
-      rollout->set_kind(kind);
-      rollout->set_state(state);
-    }
-    return grpc::Status::OK;
-  };
-  rollouts_.roll_back = [](const v1::RollBackRolloutRequest& request, auto&) {
-    if (request.id() == "/") return grpc::Status(grpc::StatusCode::NOT_FOUND, "older");
-    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "asked for " + request.id());
-  };
-  EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("nothing to roll back"));
-  newest.resize(4, {v1::ROLLOUT_KIND_UPGRADE, v1::ROLLOUT_STATE_SUCCEEDED});
-  EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("asked for number3"));
-}
-
-TEST_F(RolloutListTest, RollbackPassesOverARepairThatKeptTheVersion) {
-  clusters_.clusters.add_clusters()->set_name("search");
-  std::string undone = "repair";
-  rollouts_.list = [&undone](const auto&, v1::ListRolloutsResponse& response) {
-    const auto add = [&response](const char* id, v1::RolloutKind kind, v1::RolloutState state) {
-      v1::Rollout* rollout = response.add_rollouts();
-      rollout->set_id(id);
-      rollout->set_kind(kind);
-      rollout->set_state(state);
-      return rollout;
-    };
-    add("rollback", v1::ROLLOUT_KIND_ROLLBACK, v1::ROLLOUT_STATE_ROLLED_BACK)->set_undoes(undone);
-    add("repair", v1::ROLLOUT_KIND_RESTART, v1::ROLLOUT_STATE_SUCCEEDED)->set_repair(true);
-    add("aborted", v1::ROLLOUT_KIND_UPGRADE, v1::ROLLOUT_STATE_ABORTED);
-    add("upgrade", v1::ROLLOUT_KIND_UPGRADE, v1::ROLLOUT_STATE_SUCCEEDED);
-    return grpc::Status::OK;
-  };
-  rollouts_.roll_back = [](const v1::RollBackRolloutRequest& request, auto&) {
-    if (request.id() == "/") return grpc::Status(grpc::StatusCode::NOT_FOUND, "older");
-    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "asked for " + request.id());
-  };
-  EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("asked for upgrade"));
-  undone = "aborted";
-  EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("asked for aborted"));
 }
 
 TEST_F(RolloutListTest, RollbackLeavesTheChoiceToANewerController) {
@@ -115,6 +64,8 @@ TEST_F(RolloutListTest, ShowSpeaksOnlyOfNodesThatAreUpAndDoesNotOfferItself) {
     rollout.set_state(v1::ROLLOUT_STATE_PAUSED);
     rollout.add_next_commands("drover rollout show dbc05878");
     rollout.add_next_commands("drover rollout resume dbc05878");
+    rollout.add_actions()->set_purpose(v1::ACTION_PURPOSE_SHOW);
+    rollout.add_actions()->set_purpose(v1::ACTION_PURPOSE_CONTINUE);
     return grpc::Status::OK;
   };
   EXPECT_THAT(

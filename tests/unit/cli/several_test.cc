@@ -172,12 +172,7 @@ TEST_F(ListClustersTest, LabelsHaveAColumnWhereThereAreAny) {
   EXPECT_TRUE(Has(Run({"cluster", "show", "search"}).out, "env=prod,region=eu"));
 }
 
-TEST_F(ListClustersTest, AControllerThatKnowsNoSelectorsIsNotBelieved) {
-  const Result all = Run({"cluster", "ls", "--selector", "env=prod"});
-  EXPECT_EQ(all.exit, Exit::kError);
-  EXPECT_EQ(all.out, "");
-  EXPECT_TRUE(Has(all.err, "does not support selectors")) << all.err;
-  clusters_.clusters.set_selector("env=prod");
+TEST_F(ListClustersTest, TheSelectorIsPassedOn) {
   EXPECT_EQ(Run({"cluster", "ls", "--selector", "env=prod"}).exit, Exit::kOk);
   EXPECT_EQ(clusters_.listed.selector(), "env=prod");
 }

@@ -28,25 +28,13 @@ class UnattendedTest : public CliTest {
       plan.add_target_notes("3.8.0 is held back");
       return grpc::Status::OK;
     };
-    rollouts_.list = [this](const auto&, auto& response) {
-      response = history_;
-      return grpc::Status::OK;
-    };
   }
 
-  // Newest first. It leaves a volume backup, a snapshot and retained data.
-  void AddRollout(const std::string& id, v1::RolloutState state) {
-    v1::Rollout& rollout = *history_.add_rollouts();
-    rollout.set_id(id);
-    rollout.set_kind(v1::ROLLOUT_KIND_UPGRADE);
-    rollout.set_state(state);
-    if (state != v1::ROLLOUT_STATE_PAUSED) rollout.mutable_ended_at()->set_seconds(1);
-    for (const auto kind :
-         {v1::LEFTOVER_KIND_COLD_COPY, v1::LEFTOVER_KIND_SNAPSHOT, v1::LEFTOVER_KIND_KEPT_VOLUME}) {
-      v1::Leftover& leftover = *fleet_.leftovers.add_leftovers();
-      leftover.set_kind(kind);
-      leftover.set_name("drover-" + id);
-      leftover.set_rollout(id);
+  void ExpireBackups() {
+    for (const auto kind : {v1::LEFTOVER_KIND_COLD_COPY, v1::LEFTOVER_KIND_SNAPSHOT}) {
+      v1::Leftover& backup = *fleet_.expired_backups.add_expired()->mutable_backup();
+      backup.set_kind(kind);
+      backup.set_name("drover-a");
     }
   }
 
@@ -60,7 +48,6 @@ class UnattendedTest : public CliTest {
   }
 
   v1::CreatePlanRequest planned_;
-  v1::ListRolloutsResponse history_;
 };
 
 TEST_F(UnattendedTest, NothingToDoIsASuccess) {
@@ -81,26 +68,17 @@ TEST_F(UnattendedTest, TheMinimumHealthyTimeIsPassedOn) {
 }
 
 TEST_F(UnattendedTest, NothingToDoStillReportsACrashingNode) {
-  struct OneCrash final : v1::AttentionService::Service {
-    grpc::Status GetAttention(grpc::ServerContext*, const v1::GetAttentionRequest*,
-                              v1::GetAttentionResponse* list) override {
-      v1::AttentionItem& item = *list->add_items();
-      item.set_kind(v1::ATTENTION_KIND_CLUSTER_NODE_UNHEALTHY);
-      item.add_clusters("logs");
-      item.set_summary("os has crashed once");
-      item.set_reason("logs is up\nJava heap space");
-      item.set_command("drover rollout rollback 1");
-      return grpc::Status::OK;
-    }
-  } attention;
+  v1::AttentionItem& item = *attention_.list.add_items();
+  item.set_kind(v1::ATTENTION_KIND_CLUSTER_NODE_UNHEALTHY);
+  item.add_clusters("logs");
+  item.set_summary("os has crashed once");
+  item.set_reason("logs is up\nJava heap space");
+  item.set_command("drover rollout rollback 1");
   v1::Cluster& cluster = *clusters_.clusters.add_clusters();
   cluster.set_name("logs");
   cluster.mutable_verdict()->set_state("impaired");
   cluster.mutable_verdict()->set_text("is up");
-  StopServer();
-  StartServer(&attention);
   const Result result = Run({"upgrade", "logs", "--to", "patch"});
-  StopServer();
   EXPECT_EQ(result.exit, Exit::kOk);
   EXPECT_THAT(result.err,
               AllOf(HasSubstr("logs is up\nneeds attention"),
@@ -113,11 +91,10 @@ TEST_F(UnattendedTest, AnImageIsEnough) {
   EXPECT_THAT(Run({"upgrade", "logs"}).err, HasSubstr("--to is required"));
 }
 
-TEST_F(UnattendedTest, FailedAttemptsDoNotPushOutTheBackupOfASuccessfulUpgrade) {
-  AddRollout("c", v1::ROLLOUT_STATE_ABORTED);
-  AddRollout("b", v1::ROLLOUT_STATE_SUCCEEDED);
-  AddRollout("a", v1::ROLLOUT_STATE_SUCCEEDED);
+TEST_F(UnattendedTest, OnlyExpiredBackupsAreRemoved) {
   EXPECT_EQ(Patch("2").err, "");
+  ExpireBackups();
+  EXPECT_THAT(Patch("0").err, HasSubstr("at least 1"));
   EXPECT_EQ(fleet_.removal.name(), "");
   const Result result = Patch("1");
   EXPECT_EQ(result.exit, Exit::kOk);
@@ -126,64 +103,18 @@ TEST_F(UnattendedTest, FailedAttemptsDoNotPushOutTheBackupOfASuccessfulUpgrade) 
   EXPECT_EQ(fleet_.removal.kind(), v1::LEFTOVER_KIND_COLD_COPY);
   EXPECT_THAT(snapshots_.deleted.names(), ElementsAre("drover-a"));
 
-  fleet_.leftovers.add_unseen()->set_what("host h3");
+  fleet_.expired_backups.add_unseen()->set_what("host h3");
   EXPECT_EQ(Patch("1").exit, Exit::kError);
 }
 
-TEST_F(UnattendedTest, ARolledBackUpgradeDoesNotPushOutTheBackupOfTheRunningVersion) {
-  AddRollout("revert", v1::ROLLOUT_STATE_ABORTED);
-  AddRollout("rollback", v1::ROLLOUT_STATE_ROLLED_BACK);
-  for (v1::Rollout& rollout : *history_.mutable_rollouts()) {
-    rollout.set_kind(v1::ROLLOUT_KIND_ROLLBACK);
-    rollout.set_undoes("b");
-  }
-  history_.mutable_rollouts(0)->set_reverts("rollback");
-  AddRollout("b", v1::ROLLOUT_STATE_SUCCEEDED);
-  AddRollout("a", v1::ROLLOUT_STATE_SUCCEEDED);
-  EXPECT_EQ(Patch("1").err, "");
-  history_.mutable_rollouts(0)->set_state(v1::ROLLOUT_STATE_ROLLED_BACK);
-  EXPECT_EQ(Patch("1").exit, Exit::kOk);
-  EXPECT_THAT(snapshots_.deleted.names(), ElementsAre("drover-a"));
-}
-
-TEST_F(UnattendedTest, ANewClusterDoesNotPushOutTheLastBackupOfTheEarlierOne) {
-  for (const std::string id : {"c", "b", "a"}) {
-    AddRollout(id, v1::ROLLOUT_STATE_SUCCEEDED);
-    history_.mutable_rollouts()->rbegin()->set_cluster_uuid(id == "c" ? "new" : "earlier");
-  }
-  EXPECT_THAT(Patch("1").err, AllOf(HasSubstr("drover-a"), ::testing::Not(HasSubstr("drover-b"))));
-}
-
-TEST_F(UnattendedTest, AnUpgradeWithoutABackupDoesNotPushOutTheLastOne) {
-  AddRollout("c", v1::ROLLOUT_STATE_SUCCEEDED);
-  fleet_.leftovers.clear_leftovers();
-  AddRollout("b", v1::ROLLOUT_STATE_SUCCEEDED);
-  EXPECT_EQ(Patch("1").err, "");
-  AddRollout("a", v1::ROLLOUT_STATE_SUCCEEDED);
-  EXPECT_EQ(Patch("1").exit, Exit::kOk);
-  EXPECT_THAT(snapshots_.deleted.names(), ElementsAre("drover-a"));
-}
-
-TEST_F(UnattendedTest, NoBackupGoesWhileARolloutIsOpenOrWithZero) {
-  AddRollout("c", v1::ROLLOUT_STATE_PAUSED);
-  AddRollout("b", v1::ROLLOUT_STATE_SUCCEEDED);
-  AddRollout("a", v1::ROLLOUT_STATE_SUCCEEDED);
-  EXPECT_EQ(Patch("1").exit, Exit::kOk);
-  EXPECT_THAT(Patch("0").err, HasSubstr("at least 1"));
-  EXPECT_EQ(fleet_.removal.name(), "");
-}
-
 TEST_F(UnattendedTest, BackupsGoAfterAFailureTooButNotWithoutConfirmation) {
-  AddRollout("b", v1::ROLLOUT_STATE_SUCCEEDED);
-  AddRollout("a", v1::ROLLOUT_STATE_SUCCEEDED);
+  ExpireBackups();
   rollouts_.create_plan = [](const auto&, auto&) {
     return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "rate limited");
   };
   Run({"upgrade", "logs", "--to", "patch", "--keep-backups", "1"});
   Run({"upgrade", "logs", "--to", "pacth", "--keep-backups", "1", "--yes"});
   EXPECT_THAT(Run({"upgrade", "logs", "--max-backup-age", "0s"}).err, HasSubstr("such as 36h"));
-  EXPECT_THAT(Run({"upgrade", "logs", "--to", "patch", "--yes", "--max-backup-age", "7d"}).err,
-              HasSubstr("upgrade drover-controller"));
   EXPECT_EQ(fleet_.removal.name(), "");
   EXPECT_EQ(Patch("1").exit, Exit::kError);
   EXPECT_EQ(fleet_.removal.name(), "drover-a");
@@ -221,12 +152,8 @@ TEST_F(UnattendedTest, PruneAsksAndADryRunChangesNothing) {
   EXPECT_EQ(Run({"cluster", "apply", file, "--prune", "--dry-run"}).out,
             "cluster a would be created\ncluster gone would be unregistered\n");
   EXPECT_EQ(Run({"cluster", "apply", file, "--prune"}).exit, Exit::kError);
-  clusters_.validate_status = {grpc::StatusCode::UNIMPLEMENTED, ""};
-  EXPECT_THAT(Run({"cluster", "apply", file, "--dry-run"}).err,
-              HasSubstr("upgrade drover-controller"));
   EXPECT_EQ(clusters_.applied.file(), "");
   EXPECT_TRUE(clusters_.removed.empty());
-  clusters_.validate_status = grpc::Status::OK;
   EXPECT_EQ(Run({"cluster", "apply", file, "--prune", "--yes"}).exit, Exit::kOk);
   EXPECT_EQ(clusters_.applied.file(), "a");
   EXPECT_THAT(clusters_.removed, ElementsAre("gone"));

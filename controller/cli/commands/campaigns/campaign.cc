@@ -20,8 +20,7 @@ std::unique_ptr<CampaignStub> StubOf(Session& session) {
 }
 
 bool IsNone(const grpc::Status& status) {
-  return status.error_code() == grpc::StatusCode::NOT_FOUND ||
-         status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
+  return status.error_code() == grpc::StatusCode::NOT_FOUND;
 }
 
 grpc::Status Get(Session& session, CampaignStub& stub, const std::string& id,
@@ -62,13 +61,6 @@ std::string Question(const v1::Campaign& draft) {
   return "\n" + KindWord(draft.kind()) + " " + Count(clusters, "cluster") +
          (draft.to_version().empty() ? "" : " → " + draft.to_version()) +
          (draft.from_files() ? " from their files" : "") + " now?";
-}
-
-Exit FailStart(Session& session, const grpc::Status& status) {
-  if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return session.Fail(status);
-  return session.Fail("this controller is older than drover " + session.env().version +
-                      " and has no campaigns; upgrade one cluster and one hop at a time: " +
-                      printed::Upgrade("CLUSTER"));
 }
 
 Exit Follow(Session& session, CampaignStub& stub, const v1::Campaign& campaign,
@@ -125,9 +117,7 @@ Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaig
   request.set_only_draft(true);
   grpc::Status status =
       session.Call(*stub, &CampaignStub::StartCampaign, request, draft, kObserveTimeout);
-  if (!status.ok()) return FailStart(session, status);
-  if (args.from_files && !draft.campaign().from_files()) return session.Fail(kNoFromFiles);
-  if (args.unattended && !draft.campaign().unattended()) return session.Fail(kNoUnattended);
+  if (!status.ok()) return session.Fail(status);
   session.Say(WaveWords(draft.campaign()));
   for (const v1::CampaignCluster& host : draft.campaign().clusters()) {
     if (request.has_host_action()) session.Say("  " + Sanitize(host.name() + ": " + host.reason()));
@@ -162,7 +152,7 @@ Exit StartWay(Session& session, const PlanArgs& args) {
   v1::StartCampaignResponse started;
   const grpc::Status status =
       session.CallToStart(*stub, &CampaignStub::StartCampaign, request, started, kObserveTimeout);
-  if (!status.ok()) return FailStart(session, status);
+  if (!status.ok()) return session.Fail(status);
   return Begun(session, *stub, started.campaign(), args.detach);
 }
 
@@ -191,19 +181,10 @@ std::optional<Exit> FollowCampaign(Session& session, const WatchOptions& options
 std::optional<Exit> AskCampaign(Session& session, const v1::AskCampaignRequest& request,
                                 bool watch) {
   const std::unique_ptr<CampaignStub> stub = StubOf(session);
-  if (!request.cluster().empty() || request.wave() > 0) {
-    // An older controller would ignore these fields, and approve everything.
-    v1::Campaign known;
-    const grpc::Status found = Get(session, *stub, request.id(), known);
-    if (!found.ok()) return session.Fail(found);
-    if (known.total() == 0)
-      return session.Fail(
-          "this controller is too old for requests about a single cluster or wave; upgrade it "
-          "first");
-  }
   v1::AskCampaignResponse response;
   const grpc::Status status = session.Call(*stub, &CampaignStub::AskCampaign, request, response);
-  if (IsNone(status)) return std::nullopt;
+  // Only a campaign has clusters and waves.
+  if (IsNone(status) && request.cluster().empty() && request.wave() == 0) return std::nullopt;
   if (!status.ok()) return session.Fail(status);
   const v1::Campaign& campaign = response.campaign();
   if (watch) {

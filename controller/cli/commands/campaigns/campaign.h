@@ -35,7 +35,7 @@ std::optional<Exit> ShowCampaign(Session& session, const std::string& id);
 std::optional<Exit> FollowCampaign(Session& session, const WatchOptions& options);
 std::optional<Exit> AskCampaign(Session& session, const v1::AskCampaignRequest& request,
                                 bool watch);
-// The newest first. Nothing where the controller is too old to have some.
+// The newest first.
 v1::ListCampaignsResponse KnownCampaigns(Session& session);
 
 }  // namespace drover::cli

@@ -64,8 +64,6 @@ Exit ListOutdated(Session& session, const PlanArgs& given) {
   const grpc::Status status =
       session.Call(session.connection().clusters(), &v1::ClusterService::Stub::ListVersions,
                    request, response, kPlanTimeout);
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
-    return session.Fail("this controller cannot list versions: upgrade drover-controller");
   if (!status.ok()) return session.Fail(status);
   const Exit shown = session.Show(response, RenderVersions(response, session.OutView()));
   const bool known = std::ranges::all_of(

@@ -47,10 +47,6 @@ Exit Fail(Session& session, const grpc::Status& status, const v1::CheckClustersR
     session.Say("interrupted after " + CountOf(all) + "; nothing was changed");
     return Exit::kWatchEnded;
   }
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-    return session.Fail("this controller is older than drover " + session.env().version +
-                        " and checks only one cluster at a time: drover cluster check CLUSTER");
-  }
   return session.Fail(status);
 }
 

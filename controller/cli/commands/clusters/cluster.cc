@@ -44,10 +44,6 @@ Exit List(Session& session, const ClusterArgs& args) {
   const grpc::Status status =
       session.Call(session.connection().clusters(), &Clusters::ListClusters, request, response);
   if (!status.ok()) return session.Fail(status);
-  if (response.selector() != args.choice.selector) {
-    return session.Fail("this controller is older than drover " + session.env().version +
-                        " and does not support selectors: upgrade it, or omit --selector");
-  }
   return session.Show(response, RenderClusters(response.clusters(), session.OutView()));
 }
 

@@ -151,10 +151,8 @@ void RemoveSecrets(Session& session, const local::ClusterFile& file) {
 StatusOr<v1::TryClusterAccessResponse> TryAccess(Session& session, const local::ClusterFile& file) {
   v1::TryClusterAccessRequest request;
   request.set_file(file.text);
-  auto answer = local::Ask(session.connection().clusters(),
-                           &v1::ClusterService::Stub::TryClusterAccess, request, kObserveTimeout);
-  if (answer.status().code() != StatusCode::kUnimplemented) return answer;
-  return Unimplemented("this controller cannot try a login: upgrade drover-controller");
+  return local::Ask(session.connection().clusters(), &v1::ClusterService::Stub::TryClusterAccess,
+                    request, kObserveTimeout);
 }
 
 StatusOr<local::ClusterFile> WithAdminCertificate(Session& session, const local::ClusterFile& file,

@@ -54,11 +54,6 @@ class FileSet {
       *request.mutable_request() = one;
       v1::ValidateClusterResponse response;
       const grpc::Status status = Call(&Stub::ValidateCluster, request, response);
-      if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-        if (!needs_names) return exit;
-        return session_.Fail(
-            "this controller has no --dry-run or --prune: upgrade drover-controller");
-      }
       if (!status.ok()) {
         exit = session_.Fail(status);
         if (status.error_code() == grpc::StatusCode::UNAVAILABLE) return exit;

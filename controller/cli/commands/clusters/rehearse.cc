@@ -75,8 +75,6 @@ Exit RunRehearsal(Session& session, const RehearseArgs& args, v1::RehearseRespon
   }
   if (!status.ok()) return session.Fail(status);
   v1::RehearsalComparison& comparison = *all.mutable_comparison();
-  if (!all.place().has_current_version() && comparison.left_out().empty())
-    comparison.add_left_out("No search or write was compared: upgrade drover-controller.");
   if (const auto& lines = args.searches.skipped_lines; !lines.empty()) {
     comparison.add_left_out("Not sent from " + args.searches.name +
                             (lines.size() == 1 ? ", because it is not a search: line "

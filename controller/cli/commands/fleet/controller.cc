@@ -45,9 +45,6 @@ Exit RunHandOver(Session& session, const HandOverArgs& args) {
   v1::HandOverResponse begun;
   grpc::Status status =
       session.Call(session.connection().fleet(), &v1::FleetService::Stub::HandOver, request, begun);
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-    return session.Fail(std::string("this controller's release has no standbys to hand over to"));
-  }
   if (!status.ok()) return session.Fail(status);
   session.Say(Sanitize(begun.from() + " hands over to " + begun.to()));
   v1::GetControllerResponse leader;

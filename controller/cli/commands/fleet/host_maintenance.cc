@@ -53,11 +53,6 @@ grpc::Status FetchHost(Session& session, const std::string& name, v1::Host* host
   return status;
 }
 
-Exit FailMaintenance(Session& session, const grpc::Status& status) {
-  if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return session.Fail(status);
-  return session.Fail("this controller is too old to drain hosts; upgrade it first");
-}
-
 Exit ShowHostAs(Session& session, const std::string& name, const std::string& text) {
   v1::Host host;
   if (const grpc::Status status = FetchHost(session, name, &host); !status.ok()) {
@@ -73,7 +68,7 @@ Exit EndDrain(Session& session, const std::string& host, bool* was_drained) {
   v1::UndrainHostResponse response;
   const grpc::Status status = session.Call(session.connection().fleet(),
                                            &v1::FleetService::Stub::UndrainHost, request, response);
-  if (!status.ok()) return FailMaintenance(session, status);
+  if (!status.ok()) return session.Fail(status);
   *was_drained = !response.rollouts().empty();
   return WatchDrain(session, AsList(response.rollouts()), DrainGoal::kUndrained);
 }
@@ -159,7 +154,7 @@ Exit StartDrain(Session& session, const DrainArgs& args, v1::DrainHostRequest re
     const grpc::Status status =
         session.CallToStart(session.connection().fleet(), &v1::FleetService::Stub::DrainHost,
                             request, response, kDrainPlanTimeout);
-    if (!status.ok()) return FailMaintenance(session, status);
+    if (!status.ok()) return session.Fail(status);
     const bool blocked = std::ranges::any_of(response.plans(), IsBlocked);
     if (!explained || blocked) ExplainDrain(session, response);
     if (response.plans().empty()) {

@@ -4,7 +4,6 @@
 #include "common/base/printed_commands.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/rollouts/keep_writes.h"
-#include "controller/cli/facts.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
 #include "controller/cli/render/text.h"
@@ -69,7 +68,7 @@ bool IsMeant(const v1::Leftover& leftover, const Place& place, const LeftoverArg
 std::string NotThere(const v1::ListLeftoversResponse& listed, const Place& place,
                      const LeftoverArgs& args) {
   for (const v1::LeftoversUnseen& unseen : listed.unseen()) {
-    if (IsAboutHost(unseen, place.host)) {
+    if (unseen.host() == place.host) {
       return "nothing was removed: host " + place.host +
              " could not be inspected: " + Sanitize(unseen.reason());
     }

@@ -5,7 +5,6 @@
 #include "controller/cli/backup/failed_uploads.h"
 #include "controller/cli/commands/campaigns/campaign.h"
 #include "controller/cli/commands/commands.h"
-#include "controller/cli/facts.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/output.h"
 #include "controller/cli/render/format.h"
@@ -72,7 +71,7 @@ Exit FailOrShowOutage(Session& session, StatusData& data, const grpc::Status& fa
           .Call(session.connection().fleet(), &v1::FleetService::Stub::GetController,
                 v1::GetControllerRequest(), data.controller)
           .ok() &&
-      HasDatabaseFault(data.controller);
+      data.controller.fault() == v1::CONTROLLER_FAULT_DATABASE;
   if (!data.database_down) return session.Fail(failure);
   data.attention.reset();
   ShowStatus(session, data);

@@ -17,16 +17,6 @@ struct TokenArgs {
   std::string id;
 };
 
-constexpr char kSingleUseOnly[] =
-    "this controller only creates single-use tokens, and cannot list or revoke them: upgrade "
-    "drover-controller";
-
-Exit FailTokenCall(Session& session, const grpc::Status& status) {
-  return status.error_code() == grpc::StatusCode::UNIMPLEMENTED
-             ? session.Fail(std::string(kSingleUseOnly))
-             : session.Fail(status);
-}
-
 Line TokenState(v1::JoinTokenState state) {
   switch (state) {
     case v1::JOIN_TOKEN_STATE_ACTIVE:
@@ -60,9 +50,6 @@ Exit CreateToken(Session& session, const TokenArgs& args) {
   const grpc::Status status =
       session.Call(session.connection().fleet(), &Fleet::CreateJoinToken, request, response);
   if (!status.ok()) return session.Fail(status);
-  // An older controller ignores `uses`.
-  if (response.uses() == 0) response.set_uses(1);
-  if (response.uses() != args.uses) return session.Fail(std::string(kSingleUseOnly));
   if (session.is_table()) {
     const Time now = session.env().clock->Now();
     session.Say((args.uses == 1 ? "One host can join with this command"
@@ -84,7 +71,7 @@ Exit ListTokens(Session& session, const TokenArgs& args) {
     v1::ListJoinTokensResponse page;
     const grpc::Status status =
         session.Call(session.connection().fleet(), &Fleet::ListJoinTokens, request, page);
-    if (!status.ok()) return FailTokenCall(session, status);
+    if (!status.ok()) return session.Fail(status);
     response.mutable_tokens()->MergeFrom(page.tokens());
     request.set_page_token(page.next_page_token());
   } while (!request.page_token().empty());
@@ -109,7 +96,7 @@ Exit RevokeToken(Session& session, const TokenArgs& args) {
   v1::RevokeJoinTokenResponse response;
   const grpc::Status status =
       session.Call(session.connection().fleet(), &Fleet::RevokeJoinToken, request, response);
-  if (!status.ok()) return FailTokenCall(session, status);
+  if (!status.ok()) return session.Fail(status);
   const v1::JoinToken& token = response.token();
   Lines lines{Line("token " + Sanitize(token.id()) + " is revoked")};
   if (!token.hosts().empty()) {

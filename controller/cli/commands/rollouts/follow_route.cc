@@ -45,7 +45,7 @@ class RouteFollower {
       if (status.error_code() == grpc::StatusCode::UNAVAILABLE ||
           status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED)
         return session_.Fail(status);
-      // An older controller has no routes. The plan reports any other error.
+      // The plan reports any other error.
       if (!status.ok()) return has_gone_back ? exit : command_.plan(nullptr, is_first_);
       if (route_.has_rollout()) session_.NameByCluster(route_.rollout());
       if (args_.dry_run) return ShowStep();
@@ -229,7 +229,7 @@ Exit FollowRoute(Session& session, const PlanArgs& args, const RoutedCommand& co
 
 Exit ExitByNodes(Session& session, const std::string& cluster) {
   const std::optional<v1::Cluster> now = FetchClusterNow(session, cluster);
-  // An older controller has no verdict.
+  // A service has no verdict.
   if (!now || !now->has_verdict() || now->verdict().state() == "unknown" ||
       std::cmp_greater_equal(now->verdict().nodes_up(), now->members_size()))
     return Exit::kOk;

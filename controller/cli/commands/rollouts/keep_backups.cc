@@ -4,7 +4,6 @@
 #include <string>
 #include <tuple>
 
-#include "controller/cli/older_history.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -87,15 +86,9 @@ class BackupRemoval {
 
   v1::ListExpiredBackupsResponse List() {
     v1::ListExpiredBackupsResponse listed;
-    grpc::Status status =
+    const grpc::Status status =
         session_.Call(session_.connection().fleet(), &v1::FleetService::Stub::ListExpiredBackups,
                       request_, listed, kObserveTimeout);
-    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-      if (request_.has_max_age())
-        Fail("this controller does not support --max-backup-age: upgrade drover-controller");
-      status = request_.keep() == 0 ? grpc::Status::OK
-                                    : older::ListExpiredBackups(session_, request_, listed);
-    }
     if (!status.ok()) Fail(status.error_message());
     for (const auto& unseen : listed.unseen()) Fail(unseen.what() + ": " + unseen.reason());
     return listed;

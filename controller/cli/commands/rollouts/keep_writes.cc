@@ -20,9 +20,7 @@ grpc::Status CallKeepWrites(Session& session, const std::string& cluster, bool d
   while (reader->Read(&last)) {
     if (!last.text().empty()) session.Say("  " + Sanitize(last.text()), Tone::kDim);
   }
-  grpc::Status status = reader->Finish();
-  if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return status;
-  return {status.error_code(), "this controller cannot keep writes: upgrade drover-controller"};
+  return reader->Finish();
 }
 
 void SayNotes(Session& session, const v1::KeepWritesResponse& plan) {

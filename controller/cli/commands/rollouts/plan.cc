@@ -220,11 +220,6 @@ grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan) 
   const grpc::Status status = session.Call(session.connection().rollouts(), &Rollouts::CreatePlan,
                                            request, response, kPlanTimeout);
   plan.Swap(response.mutable_plan());
-  if (status.ok() && args.from_files && !plan.has_changed()) {
-    return {grpc::StatusCode::FAILED_PRECONDITION, kNoFromFiles};
-  }
-  if (status.ok() && args.unattended && !plan.unattended())
-    return {grpc::StatusCode::FAILED_PRECONDITION, kNoUnattended};
   return status;
 }
 
@@ -291,8 +286,6 @@ void AddPlans(ArgParser& app, Command& selected) {
       ->type_name("A,B");
   sub->add_option("--image", several->image, "Full reference of another image of the same version")
       ->type_name("REF");
-  // Taken as before, and not offered: there is only one.
-  AddStrategy(sub, *several)->Hide();
   sub->add_flag("--leave-failed", several->leave_failed,
                 "If a node fails, do not return to its previous container");
   AddMinHealthyTime(sub, *several);

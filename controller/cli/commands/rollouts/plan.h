@@ -7,9 +7,6 @@
 
 namespace drover::cli {
 
-inline constexpr char kNoUnattended[] =
-    "this controller does not support --unattended: upgrade drover-controller";
-
 // What cannot work is refused before anything is called.
 Status CanRun(const Session& session, const PlanArgs& args);
 

@@ -97,9 +97,6 @@ Status CheckCommand(const PlanArgs& args) {
     return InvalidArgument("'" + version +
                            "' is not a version: expected three numbers such as 2.19.1");
   }
-  if (args.kind == v1::ROLLOUT_KIND_RESTART && args.strategy == "full" && !args.backup_only) {
-    return InvalidArgument("a restart is always rolling: --strategy full applies only to upgrades");
-  }
   return OkStatus();
 }
 
@@ -180,12 +177,10 @@ void AddMinHealthyTime(ArgParser* sub, PlanArgs& args) {
       });
 }
 
-ArgOption* AddStrategy(ArgParser* sub, PlanArgs& args) {
-  return sub
-      ->add_option(
-          "--strategy", args.strategy,
-          "rolling, or full: a full-cluster restart with a backup of each volume (default: "
-          "full for one node, and in single-host mode without a repository)")
+void AddStrategy(ArgParser* sub, PlanArgs& args) {
+  sub->add_option("--strategy", args.strategy,
+                  "rolling, or full: a full-cluster restart with a backup of each volume (default: "
+                  "full for one node, and in single-host mode without a repository)")
       ->OneOf({"rolling", "full"})
       ->type_name("STRATEGY");
 }

@@ -81,10 +81,6 @@ struct PlanArgs {
 // As the argument of --waive. Only the CLI knows it.
 inline constexpr char kRehearsalWaiver[] = "rehearsal";
 
-// An older controller ignores the option, and would edit the files.
-inline constexpr char kNoFromFiles[] =
-    "this controller does not support --from-files: upgrade drover-controller";
-
 v1::CreatePlanRequest RequestOf(const PlanArgs& args);
 
 // INVALID_ARGUMENT says what is wrong with the command itself, whatever the cluster is like.
@@ -107,7 +103,7 @@ void AddSelector(ArgParser* sub, std::string& selector);
 // --selector and --all.
 void AddChoice(ArgParser* sub, Choice& choice);
 void AddTarget(ArgParser* sub, PlanArgs& args);
-ArgOption* AddStrategy(ArgParser* sub, PlanArgs& args);
+void AddStrategy(ArgParser* sub, PlanArgs& args);
 // --waive, --own-backup and their --reason.
 void AddExceptions(ArgParser* sub, PlanArgs& args);
 // After AddExceptions.

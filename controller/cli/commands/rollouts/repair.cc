@@ -7,7 +7,6 @@
 #include "common/base/words.h"
 #include "controller/cli/commands/clusters/cluster_now.h"
 #include "controller/cli/commands/rollouts/follow_route.h"
-#include "controller/cli/facts.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/stopped_project.h"
@@ -59,8 +58,6 @@ grpc::Status AskForRepair(Session& session, const PlanArgs& args, bool diagnose_
   grpc::Status status =
       session.Call(session.connection().clusters(), &v1::ClusterService::Stub::PlanRepair, request,
                    response, diagnose_only ? kObserveTimeout : kRepairSearchTimeout);
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
-    return {status.error_code(), "this controller cannot repair: upgrade drover-controller"};
   if (session.local() == nullptr || session.env().variable("SUDO_USER").empty()) return status;
   for (AdviceList* list : {response.mutable_advice(), response.mutable_afterwards()}) {
     for (v1::Advice& one : *list) {
@@ -81,10 +78,10 @@ AdviceList ApplyItems(const std::vector<v1::AttentionItem>& items,
       if (!item.subject().ends_with(" " + ref.host() + "/" + ref.project() + "/" + ref.service()))
         continue;
       node.set_summary(item.summary());
-      if (!advice.empty() || PurposeOf(item) == v1::ACTION_PURPOSE_DIAGNOSE) continue;
+      if (!advice.empty() || item.purpose() == v1::ACTION_PURPOSE_DIAGNOSE) continue;
       v1::Advice& one = *advice.Add();
-      one.set_text(PurposeOf(item) == v1::ACTION_PURPOSE_READ_LOG ? "To read the log:"
-                                                                  : "To go back:");
+      one.set_text(item.purpose() == v1::ACTION_PURPOSE_READ_LOG ? "To read the log:"
+                                                                 : "To go back:");
       one.set_command(item.command());
     }
   }

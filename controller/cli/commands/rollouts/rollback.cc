@@ -9,7 +9,6 @@
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/planning.h"
 #include "controller/cli/local/registry.h"
-#include "controller/cli/older_history.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/watch/watch.h"
 
@@ -84,7 +83,7 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   if (std::exchange(args.keep_writes, false))
     return RollBackAndKeepWrites(session, cluster, args,
                                  [&] { return RollBackLastUpgrade(session, args); });
-  args.id = "/";  // matches nothing; to release 8d5fa22, an empty ID is a prefix of every ID
+  args.id.clear();
   args.cluster = cluster;
   // With a tier, the owner has chosen the step.
   if (given.tier > 0) return RollBack(session, args);
@@ -134,21 +133,12 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
                         request, response, kObserveTimeout);
   };
   grpc::Status status = ask();
-  // An older controller ignores the cluster, and finds no rollout with that ID.
-  if (request.has_cluster() && status.error_code() == grpc::StatusCode::NOT_FOUND) {
-    request.clear_cluster();
-    status = older::FindLastUpgrade(session, args.cluster, *request.mutable_id());
-    if (status.ok()) status = ask();
-  }
   if (status.ok() && !args.plan_only && NeedsAdminCertificate(args, response.plan())) {
     const StatusOr<bool> stored = StoreAdminCertificateOf(session, response.plan().cluster(), args);
     if (!stored.ok()) return session.Fail(stored.status());
     if (*stored) status = ask();
   }
   if (!status.ok()) return session.Fail(status);
-  if (args.revert && response.plan().reverts().empty()) {
-    return session.Fail("this controller cannot revert a rollback: upgrade drover-controller");
-  }
   if (!response.has_plan()) return AbortInstead(session, args, response.rollout());
   if (!args.plan_only) return RunPlan(session, start, response.plan());
   const Exit exit =

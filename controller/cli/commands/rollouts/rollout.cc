@@ -3,7 +3,6 @@
 #include "controller/cli/commands/clusters/cluster_now.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/rollouts/rollout_list.h"
-#include "controller/cli/facts.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
@@ -87,10 +86,10 @@ Exit ShowOne(Session& session, const RolloutArgs& args) {
   v1::Rollout shown = rollout;
   shown.clear_next_commands();
   shown.clear_actions();
-  for (int i = 0; i < rollout.next_commands_size(); ++i) {
-    if (PurposeOfNextCommand(rollout, i) == v1::ACTION_PURPOSE_SHOW) continue;
+  for (int i = 0; i < std::min(rollout.actions_size(), rollout.next_commands_size()); ++i) {
+    if (rollout.actions(i).purpose() == v1::ACTION_PURPOSE_SHOW) continue;
     shown.add_next_commands(rollout.next_commands(i));
-    if (i < rollout.actions_size()) *shown.add_actions() = rollout.actions(i);
+    *shown.add_actions() = rollout.actions(i);
   }
   Append(lines, RenderRollout(shown, session.OutView()));
   return session.Show(rollout, lines);

@@ -82,9 +82,7 @@ grpc::Status FetchCampaigns(Session& session, const RolloutListArgs& args,
   request.set_page_token(args.page_token.substr(args.page_token.find('/') + 1));
   const auto stub = v1::CampaignService::NewStub(std::shared_ptr<grpc::ChannelInterface>(
       std::shared_ptr<grpc::ChannelInterface>(), &session.connection().channel()));
-  const grpc::Status status =
-      FetchPages(session, args, *stub, &v1::CampaignService::Stub::ListCampaigns, request, list);
-  return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ? grpc::Status::OK : status;
+  return FetchPages(session, args, *stub, &v1::CampaignService::Stub::ListCampaigns, request, list);
 }
 
 Exit ShowLists(Session& session, const RolloutListArgs& args,
@@ -120,11 +118,6 @@ Exit RunRolloutList(Session& session, const RolloutListArgs& args) {
                                    &v1::RolloutService::Stub::ListRollouts, request, &rollouts);
   if (status.ok()) status = FetchCampaigns(session, args, &campaigns);
   if (!status.ok()) return session.Fail(status);
-  const auto& states = request.states();
-  for (const v1::Rollout& rollout : rollouts.rollouts()) {
-    if (states.empty() || std::count(states.begin(), states.end(), rollout.state()) > 0) continue;
-    return session.Fail("this controller cannot filter by state; upgrade it, or omit --state");
-  }
   const std::string next = rollouts.next_page_token() + "/" + campaigns.next_page_token();
   if (next == "/") return ShowLists(session, args, rollouts, campaigns);
   // In JSON and YAML the two lists share one object, and so this field.

@@ -8,13 +8,13 @@
 #include <map>
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
-#include "controller/cli/facts.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
 #include "controller/cli/render/verdict.h"
+#include "controller/cli/rollout_type.h"
 
 namespace drover::cli {
 namespace {
@@ -188,7 +188,7 @@ std::string LabelOfAction(const v1::Action& action, const v1::Rollout& rollout) 
       {v1::ACTION_PURPOSE_KEEP_WRITES, "To keep the lost writes"},
       {v1::ACTION_PURPOSE_UNDO_HOOKS, "To undo the hooks"},
       {v1::ACTION_PURPOSE_WAIVE_UNDO, "If you undid the hooks by hand"}};
-  const v1::ActionPurpose purpose = PurposeOf(action, rollout);
+  const v1::ActionPurpose purpose = action.purpose();
   if (purpose == v1::ACTION_PURPOSE_ROLL_BACK && rollout.repair()) return "To undo the upgrade";
   // That would be the log of the old container, which runs again.
   if (purpose == v1::ACTION_PURPOSE_READ_LOG && rollout.returned_to_service()) return "";
@@ -201,7 +201,6 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
                                 const View& view) {
   std::vector<NextStep> steps;
   const bool done = HasReachedTarget(rollout);
-  // An older controller sends only the actions.
   const bool is_chosen = !rollout.next_steps().empty();
   for (const v1::Action& action : is_chosen ? rollout.next_steps() : rollout.actions()) {
     const std::string purpose = LabelOfAction(action, rollout);
@@ -287,9 +286,7 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
   for (const v1::StackProblem& problem : rollout.problems()) {
     AppendWrapped(out, problem.text(), 2, Tone::kWarn, view);
   }
-  // An older controller sends no summary.
-  for (const std::string& note :
-       rollout.has_summary() ? rollout.summary().notes() : rollout.outcome()) {
+  for (const std::string& note : rollout.summary().notes()) {
     AppendWrapped(out, note, 2, Tone::kPlain, view);
   }
   for (const v1::PendingUndo& undo : rollout.pending_undo()) {

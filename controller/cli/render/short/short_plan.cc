@@ -7,12 +7,12 @@
 
 #include "common/base/words.h"
 #include "common/health/dashboards_image.h"
-#include "controller/cli/facts.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/rollout_type.h"
 
 namespace drover::cli {
 namespace {
@@ -147,7 +147,7 @@ std::string RestoreInWords(const v1::Plan& plan) {
 }
 
 std::string DowntimeInWords(const v1::Plan& plan) {
-  if (!HasDowntime(plan)) return plan.companions().empty() ? "none" : "none for search";
+  if (!plan.has_downtime()) return plan.companions().empty() ? "none" : "none for search";
   return std::string("search is unavailable while ") +
          (plan.members_size() == 1               ? "the node restarts"
           : plan.strategy() == v1::STRATEGY_FULL ? "the nodes restart"
