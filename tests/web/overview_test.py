@@ -114,11 +114,6 @@ class OverviewTest(PageTest):
         wanted = ["Open campaigns", "Open rollouts", "Clusters by health", "Clusters by version", "Recent campaigns"]
         self.assertEqual(wanted, self.browser.texts("main h2")[:5])
 
-    def test_an_older_controller_is_not_reported_as_fine(self):
-        vars(self.world)["on_GetAttention"] = refuse(501, "UNIMPLEMENTED", "")
-        self.browser.see("Upgrade drover-controller")
-        self.assertEqual("Fleet status unknown", self.browser.text("h1"))
-
     def test_a_long_attention_list_is_continued(self):
         item = self.world.data["attention"][0]
         self.world.data["attention"] = [dict(item, subject=str(i), summary=f"problem {i}") for i in range(60)]

@@ -63,7 +63,7 @@ class PlanTest(PageTest):
             self.browser.wait("new plan", lambda: self.browser.run("return location.hash") == "#/plan/9b21d0c5")
             self.assertEqual(request, fields_set(self.made(f"RolloutService/{call}")[-1]))
 
-    def test_a_request_is_not_guessed_for_an_older_controller(self):
+    def test_a_request_is_not_guessed_for_a_plan_without_one(self):
         self.world.plan_details = {}
         self.go(PLAN)
         self.assertEqual(["Start the upgrade"], self.browser.texts(".actions button"))

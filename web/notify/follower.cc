@@ -18,9 +18,6 @@ constexpr uint32_t kMostListed = 30;
 
 // Empty if the error may be temporary.
 std::string RefusalOf(const grpc::Status& status) {
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-    return "the controller is older than drover-web: upgrade drover-controller";
-  }
   const bool refused = status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
                        status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
   return refused ? status.error_message() : "";

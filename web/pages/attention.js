@@ -2,7 +2,7 @@
 import { approveButton, ask, nextSteps } from './ask.js';
 import { h } from './dom.js';
 import { byName } from './lists.js';
-import { call, may, page, Refusal } from './page.js';
+import { call, may, page } from './page.js';
 import { ago, command, folded, link } from './parts.js';
 import { reasonOf } from './rollout.js';
 import { badge, signOf } from './signs.js';
@@ -13,20 +13,15 @@ const MOST_NAMES = 8;
 const SHOW_COMMAND = /^drover (rollout|cluster|host) show /;
 const HEALTH = ['red', 'unreachable', 'unknown', 'yellow', 'green'];
 
-/** All pages of the list; undefined if the controller is too old to have one. */
+/** All pages of the list. */
 export async function loadAttention() {
-  try {
-    const all = await call('AttentionService/GetAttention', {});
-    for (let page_token = all.next_page_token; page_token; ) {
-      const next = await call('AttentionService/GetAttention', { page_token });
-      all.items.push(...next.items);
-      page_token = next.next_page_token;
-    }
-    return all;
-  } catch (error) {
-    if (error instanceof Refusal && error.code === 'UNIMPLEMENTED') return undefined;
-    throw error;
+  const all = await call('AttentionService/GetAttention', {});
+  for (let page_token = all.next_page_token; page_token; ) {
+    const next = await call('AttentionService/GetAttention', { page_token });
+    all.items.push(...next.items);
+    page_token = next.next_page_token;
   }
+  return all;
 }
 
 /** @param {Api.AttentionItem} item */

@@ -237,8 +237,7 @@ export function clusterScreen(name) {
       cluster = (await call('ClusterService/GetCluster', { name })).cluster;
       const listed = await call('RolloutService/ListRollouts', { cluster: name, page_size: 5 });
       [rollouts, older] = [listed.rollouts, Boolean(listed.next_page_token)];
-      problems =
-        (await loadAttention())?.items.filter((item) => item.clusters.includes(name)) ?? [];
+      problems = (await loadAttention()).items.filter((item) => item.clusters.includes(name));
       seen = now();
     },
     view: () =>

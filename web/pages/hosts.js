@@ -56,7 +56,7 @@ const row = (host) => ({
       ? count(host.projects.length, 'project')
       : host.projects.map((project) => project.name).join(', '),
   ],
-  note: host.engine_error || (host.drain && drainNote(host.drain)),
+  note: host.engine_error || host.protocol_mismatch || (host.drain && drainNote(host.drain)),
 });
 
 /** @param {Api.Host} host */
@@ -161,6 +161,7 @@ export function hostScreen(name) {
           ),
         ),
         host.engine_error && h('p', badge('FAILED', host.engine_error)),
+        host.protocol_mismatch && h('p', badge('WARN', host.protocol_mismatch)),
         h('div.actions', host.drain && undrainButton(host.drain), cordon(host)),
         host.drain && drainSection(host.drain),
         section(

@@ -122,19 +122,12 @@ export function nowScreen() {
           h('h1', headline(attention)),
           h('p.what', h('a', { href: link('hosts') }, hostCounts(hosts))),
         ),
-        attention
-          ? attention.items.length > 0 &&
-            h(
-              'section',
-              problemList(byCause(attention.items), (some) => attentionList(some, rollouts.items)),
-            )
-          : h(
-              'p',
-              badge(
-                'WARN',
-                'This controller is too old to report what needs attention. Upgrade drover-controller.',
-              ),
-            ),
+        attention &&
+          attention.items.length > 0 &&
+          h(
+            'section',
+            problemList(byCause(attention.items), (some) => attentionList(some, rollouts.items)),
+          ),
         openCampaigns.length > 0 && section('Open campaigns', campaignCards(openCampaigns)),
         open.length > 0 && section('Open rollouts', openList(open, cards)),
         attention && clusterCounts(attention),

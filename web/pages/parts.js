@@ -88,7 +88,7 @@ export function waiting(wait, who) {
   );
 }
 
-/** Health and exposure; empty for a service, and from an older controller. @param {Api.Cluster | undefined} cluster */
+/** Health and exposure; empty for a service. @param {Api.Cluster | undefined} cluster */
 export const verdictText = (cluster) =>
   cluster?.verdict ? `${cluster.name} ${cluster.verdict.text}` : '';
 

@@ -32,7 +32,7 @@ async function makePlan(request) {
 
 /** Shows the step that the command line would take. @param {Partial<Api.CreatePlanRequest>} goal */
 export async function planGoal(goal) {
-  // An older controller has no routes. The plan reports any other error.
+  // The plan reports any error.
   const route = await call('RolloutService/FindRoute', {
     goal: /** @type {Api.CreatePlanRequest} */ (goal),
   }).catch(() => undefined);

@@ -212,7 +212,7 @@ function advice(rollout) {
       others.length > 0 && folded('Other options', rest, back, commands(others)),
     ];
   }
-  // An older controller sends no next steps.
+  // Only the newest rollout of a cluster has next steps.
   const recommended = steps.length === 0 && recommendsRollback(actions) ? 1 : 0;
   return [
     nextSteps(steps),

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/protocol.h"
 #include "drover/control/v1/access.pb.h"
 #include "web/bridge/json.h"
 #include "web/site/site.h"
@@ -118,7 +119,7 @@ void Site::Announce() {
       [this](const grpc::Status& status, const std::string& bytes) { OnOwnRole(status, bytes); });
 }
 
-// Asks for a viewer: one whom the controller then takes for more would be more to everybody here.
+// Asks as a viewer, as it will for its users.
 void Site::OnOwnRole(const grpc::Status& own_status, const std::string& answer) {
   if (!own_status.ok()) return OnProof(own_status, answer);
   pb::GetCallerResponse own;
@@ -134,12 +135,11 @@ void Site::OnProof(const grpc::Status& status, const std::string& answer) {
   caller.ParseFromString(answer);
   refused_ = status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
              status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
-  const bool old = status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
-  if (old || (status.ok() && caller.role() != pb::ROLE_VIEWER)) {
+  // An older controller may not enforce what the roles of users rely on.
+  const bool has_answered = status.ok() || status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
+  if (has_answered && !CanUseController(caller.protocol())) {
     ready_ = false;
-    return NotReady(
-        "the controller is older than drover-web and cannot enforce user roles: "
-        "upgrade drover-controller");
+    return NotReady("the controller is older than drover-web: update drover-controller");
   }
   if (!status.ok()) {
     // What worked before works again when it is back.

@@ -152,6 +152,7 @@ grpc::Status FakeController::Decide(const Asked& asked, std::string* answer) {
     who.set_name(caller.name);
     who.set_role(static_cast<pb::Role>(caller.role));
     who.set_fleet("Test Fleet");
+    who.set_protocol(protocol);
     for (const auto& [call, role] : api::RequiredRoles()) {
       if (role <= caller.role) who.add_calls(call);
     }

@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/protocol.h"
 #include "tests/support/temp_folder.h"
 
 namespace drover::web {
@@ -45,6 +46,7 @@ class FakeController final : public grpc::CallbackGenericService {
 
   // The role of drover-web's certificate, as the .proto file has it: admin.
   std::atomic<int> own_role = 3;
+  std::atomic<uint32_t> protocol = kProtocol;
   // Closes the socket and all connections.
   void Stop() { server_->Shutdown(std::chrono::system_clock::now()); }
 

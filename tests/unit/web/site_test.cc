@@ -321,21 +321,21 @@ TEST(SiteTest, WithoutAControllerTheMetricsSaySo) {
   EXPECT_THAT(reply.body, HasSubstr("\ndrover_controller_up 0\n"));
 }
 
-// An old controller passes over `drover-as`, and a viewer here would be what the page is there.
-TEST(SiteTest, AControllerThatDoesNotLookAtWhoAsksIsNotAsked) {
-  ServedSiteOptions options;
-  options.announced = false;
-  ServedSite site(options);
-  site.fake.Fail("AccessService/GetCaller",
-                 grpc::Status(grpc::StatusCode::UNIMPLEMENTED, "unknown service"));
+// It may pass over `drover-as`, and a viewer here would be what the page is there.
+TEST(SiteTest, AnOlderControllerIsNotAskedUntilItIsUpdated) {
+  ServedSite site;
+  site.fake.protocol = kProtocol - 1;
   site.site->Announce();
   const Header session = site.Session(Role::kViewer);
   ASSERT_TRUE(Eventually([&] {
-    return site.Get("/api/v1/me", {session}).body.find("upgrade drover-controller") !=
+    return site.Get("/api/v1/me", {session}).body.find("update drover-controller") !=
            std::string::npos;
   }));
   EXPECT_EQ(site.Get("/api/v1/FleetService/ListHosts", {session}).status, 503);
   EXPECT_EQ(site.Get("/healthz").status, 503);
+  site.fake.protocol = kProtocol + 1;
+  site.site->Announce();
+  EXPECT_TRUE(Eventually([&] { return site.Get("/api/v1/me", {session}).status == 200; }));
 }
 
 TEST(SiteTest, AStoppedControllerIsReportedInPlainWords) {
