@@ -69,7 +69,7 @@ drover_lab_script(lab_safeguards_return lab-all safeguards_test.py ${PROJECT_BIN
 drover_lab_script(lab_safeguards_trial lab-all safeguards_test.py ${PROJECT_BINARY_DIR}/bin LongTrialTest)
 drover_lab_script(lab_health_hangs lab-all health_test.py ${PROJECT_BINARY_DIR}/bin HangTest)
 foreach(name exits restart_loop crashes_later killed_for_memory full_disk cannot_join unreachable
-             owner_restarts_the_watched_node older_agents secured_under_load)
+             owner_restarts_the_watched_node secured_under_load)
   drover_lab_script(lab_health_${name} lab-all health_test.py ${PROJECT_BINARY_DIR}/bin LongTest.test_${name})
 endforeach()
 foreach(name misspelt_setting crash_while_opening_shards crash_after_the_upgrade)

@@ -2,7 +2,6 @@
 """A bad release stops at the first of three nodes, and every command says why. Usage: health_test.py BIN [TEST...]"""
 
 import json
-import os
 import sys
 import time
 import unittest
@@ -179,20 +178,6 @@ class LongTest(HealthCase):
         self.assertEqual(self.touched(), [node])
         self.finish(upgrade, 0)
         self.assert_all_serve(NEW)
-
-    @unittest.skipUnless(os.environ.get("DROVER_OLD_BIN"), "DROVER_OLD_BIN does not name the programs of an older build")
-    def test_older_agents(self):
-        self.start()
-        for host in HOSTS:
-            drover.end_agent(host, drover.STOP_PATIENCE)
-        wait_until("the agents to disconnect", lambda: not drover.connected(), 60)
-        drover.choose_programs(os.environ["DROVER_OLD_BIN"])
-        for host in HOSTS:
-            drover.start_agent(host)
-        drover.choose_programs(BIN)
-        drover.await_connected(HOSTS)
-        self.drover(*UPGRADE, "--min-healthy-time", "5s")
-        self.assert_all_run(NEW)
 
     def test_secured_under_load(self):
         """With the default rules: a good release, and then one that crashes 30 s after each start."""

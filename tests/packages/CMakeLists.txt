@@ -19,3 +19,9 @@ add_test(NAME lab_host_add COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOUR
                                    HostsTest.test_a_remote_admin_needs_no_sudo)
 set_tests_properties(lab_host_add PROPERTIES LABELS lab RUN_SERIAL TRUE FIXTURES_REQUIRED "lab;packages" SKIP_RETURN_CODE 77
                      TIMEOUT 1800 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lab)
+foreach(suite FleetTest SingleHostTest)
+  add_test(NAME lab_previous_release_${suite}
+           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/previous_release_test.py ${PROJECT_BINARY_DIR} ${suite})
+  set_tests_properties(lab_previous_release_${suite} PROPERTIES LABELS lab-all RUN_SERIAL TRUE FIXTURES_REQUIRED "lab;packages"
+                       SKIP_RETURN_CODE 77 TIMEOUT 3600 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lab)
+endforeach()
