@@ -17,7 +17,7 @@ endfunction()
 function(drover_install_manual name)
   install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION share/doc/${name} ${ARGN} FILES_MATCHING PATTERN "*.md" PATTERN "*.png"
           PATTERN adr EXCLUDE PATTERN internals EXCLUDE)
-  install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/${name} ${ARGN})
+  install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/${name} ${ARGN})
   # The files that its pages link to.
   foreach(file cloud-init/agent.yaml config/agent.yaml config/controller.yaml config/web.yaml container/compose.yaml
                opensearch/drover-role.json prometheus/drover.rules.yml)
