@@ -4,6 +4,7 @@
 controller.py SOCKET     then: drover-web with `controller: {address: "unix://SOCKET"}`
 """
 
+import re
 import subprocess
 import sys
 import tempfile
@@ -18,6 +19,7 @@ from protos import FOLDER, stamp
 from world import PROTOS, Refused, World
 
 PEOPLE = {"alice": "ROLE_OPERATOR", "vera": "ROLE_VIEWER", "ada": "ROLE_ADMIN"}  # their sign-in codes are their names
+PROTOCOL = int(re.findall(r"kProtocol = (\d+)", (FOLDER.parents[3] / "common/base/protocol.h").read_text())[0])
 
 
 def _messages() -> dict:
@@ -91,7 +93,7 @@ class Controller(grpc.GenericRpcHandler):
             return {"fleet": "prod"}
         role = f"ROLE_{caller[0].upper()}"
         return {"name": caller[1], "role": role, "fleet": "prod", "now": stamp(time.time()),
-                "calls": self.world.allowed(role)}  # fmt: skip
+                "calls": self.world.allowed(role), "protocol": PROTOCOL}  # fmt: skip
 
     def _stream(self, call: str, request, context):
         self.watching += 1
