@@ -299,7 +299,8 @@ struct LiveEffects::Performer {
       if (const auto& backup = plan->request.restored)
         return opensearch::AdaptRestoredRepositories(api, backup->is_copy);
       if (plan->undo->tier != 3) return opensearch::RestoreMetadata(api, order, "", "");
-      return opensearch::RestoreMetadata(api, order, plan->repository.name, plan->snapshot);
+      return opensearch::RestoreMetadata(api, order, plan->repository.name, plan->snapshot,
+                                         plan->undo->expected.marks);
     });
   }
   void CallForNames(

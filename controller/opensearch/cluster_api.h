@@ -267,7 +267,8 @@ class ClusterApi {
     return std::vector<std::string>();
   }
   virtual Status AwaitHeldWrites() { return OkStatus(); }
-  virtual StatusOr<std::vector<std::string>> WriteSavedWrites(const std::string& /*snapshot*/) {
+  virtual StatusOr<std::vector<std::string>> WriteSavedWrites(
+      const std::string& /*snapshot*/, const rollout::WriteMarks& /*marks*/) {
     return std::vector<std::string>();
   }
   // Those of the snapshot's indexes that the security plugin lets only the admin certificate

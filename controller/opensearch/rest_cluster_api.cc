@@ -340,8 +340,9 @@ class RestClusterApi final : public ClusterApi {
     return opensearch::IndexesForTemplates(client_, indexes);
   }
   Status AwaitHeldWrites() override { return opensearch::AwaitHeldWrites(client_); }
-  StatusOr<std::vector<std::string>> WriteSavedWrites(const std::string& snapshot) override {
-    return opensearch::WriteSavedWrites(client_, snapshot);
+  StatusOr<std::vector<std::string>> WriteSavedWrites(const std::string& snapshot,
+                                                      const rollout::WriteMarks& marks) override {
+    return opensearch::WriteSavedWrites(client_, snapshot, marks);
   }
   StatusOr<std::vector<std::string>> RemovePlaceholders() override {
     return opensearch::RemovePlaceholders(client_);

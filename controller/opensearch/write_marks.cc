@@ -4,6 +4,13 @@
 #include "controller/opensearch/parse/json_access.h"
 
 namespace drover::opensearch {
+namespace {
+
+std::string HistoryOf(const nlohmann::json& copy) {
+  return Text(At(copy, {"commit", "user_data", "history_uuid"}));
+}
+
+}  // namespace
 
 StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint checkpoint,
                                              std::set<ShardOfIndex>* started) {
@@ -18,6 +25,7 @@ StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint chec
       AskJson(client,
               {.path = std::string("/_stats/docs?level=shards&expand_wildcards=all&forbid_closed_"
                                    "indices=false&filter_path=indices.*.shards.*.routing.primary,"
+                                   "indices.*.shards.*.commit.user_data.history_uuid,"
                                    "indices.*.shards.*.seq_no.") +
                        field}));
   rollout::WriteMarks marks{.is_read = true};
@@ -33,11 +41,25 @@ StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint chec
         const nlohmann::json& reached = At(copy, {"seq_no", field});
         if (!Truth(At(copy, {"routing", "primary"})) || !reached.is_number()) continue;
         own.operations = static_cast<uint64_t>(std::max<int64_t>(Integer(reached) + 1, 0));
+        own.history = HistoryOf(copy);
         if (started != nullptr) started->emplace(name, shard);
       }
     }
   }
   return marks;
+}
+
+StatusOr<std::string> ReadHistory(RestClient& client, const ShardOfIndex& shard) {
+  const std::string number = std::to_string(shard.second);
+  DROVER_ASSIGN_OR_RETURN(
+      const nlohmann::json stats,
+      AskJson(client,
+              {.path = "/" + Escape(shard.first) +
+                       "/_stats/docs?level=shards&filter_path=indices.*.shards." + number}));
+  for (const auto& copy : At(stats, {"indices", shard.first.c_str(), "shards", number.c_str()})) {
+    if (Truth(At(copy, {"routing", "primary"})) && !HistoryOf(copy).empty()) return HistoryOf(copy);
+  }
+  return Unavailable("its shard " + number + " has no started primary");
 }
 
 }  // namespace drover::opensearch

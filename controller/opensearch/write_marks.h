@@ -22,6 +22,9 @@ using ShardOfIndex = std::pair<std::string, size_t>;
 StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint checkpoint,
                                              std::set<ShardOfIndex>* started = nullptr);
 
+// ShardMark::history of one primary.
+StatusOr<std::string> ReadHistory(RestClient& client, const ShardOfIndex& shard);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_WRITE_MARKS_H_

@@ -251,6 +251,11 @@ struct OutcomeSummary {
   int indexes = 0;
 };
 
+// Of a rollback: the writes since the backup, which it has left in the retained data.
+struct RetainedWrites {
+  WriteMarks restored;  // of the cluster at the rollback's end
+};
+
 struct Rollout {
   RolloutId id;
   std::shared_ptr<const Plan> plan;  // never changes; stored once
@@ -298,6 +303,7 @@ struct Rollout {
   ReturnState returning;
   StackState stack;
   Prospects prospects;
+  RetainedWrites writes;
   // Changes of certificate, name or plugins for which the rollout has paused. A resume accepts
   // them.
   std::vector<std::string> reported_changes;

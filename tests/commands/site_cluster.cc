@@ -306,7 +306,8 @@ class SiteCluster final : public opensearch::ClusterApi {
         cluster_.SaveWrites(index, rollout::SavedWritesIndex(snapshot));
     });
   }
-  StatusOr<Names> WriteSavedWrites(const std::string& snapshot) override {
+  StatusOr<Names> WriteSavedWrites(const std::string& snapshot,
+                                   const rollout::WriteMarks& /*marks*/) override {
     return Call([&]() -> StatusOr<Names> {
       if (cluster_.WriteSavedWrites(rollout::SavedWritesIndex(snapshot))) return Names();
       return Unavailable("unavailable_shards_exception");

@@ -1,17 +1,19 @@
 #!/usr/bin/python3
 """`rollback --keep-writes` brings back what a recording client has written. Usage: keep_writes_test.py BIN [TEST...]"""
 
+import contextlib
 import json
 import sys
+import threading
 import unittest
 
 from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
 from drover_lab import check, drover, faults, hosts, images, secured
 from drover_lab.recording_client import PIPELINE, RecordingClient
-from drover_lab.shell import exclusive, wait_until
+from drover_lab.shell import LabError, exclusive, wait_until
 from drover_lab.three_nodes import NAME, place
 from health_test import HealthCase
-from rehearsal_test import THREE, RehearsalCase
+from rehearsal_test import THREE, RehearsalCase, bulk
 from single_host_test import NEW, OLD
 
 PROBLEMS = 10
@@ -74,6 +76,59 @@ class EarlierUpgradeTest(RehearsalCase):
         self.assertTrue(self.call("GET", "/first/_doc/1")["found"])
 
 
+class PastTest(HealthCase):
+    @contextlib.contextmanager
+    def eager_client(self, index):
+        """Writes new documents whenever the older version takes them. Yields the acknowledged IDs."""
+        acknowledged, stopped = [], threading.Event()
+
+        def write():
+            while not stopped.wait(0.05):
+                with contextlib.suppress(LabError):
+                    if self.spec.client.call("GET", "/", timeout=2)["version"]["number"] == OLD:
+                        self.spec.client.call("PUT", f"/{index}/_doc/fresh-{len(acknowledged)}", {"n": 0})
+                        acknowledged.append(f"fresh-{len(acknowledged)}")
+        thread = threading.Thread(target=write)
+        thread.start()
+        try:
+            yield acknowledged
+        finally:
+            stopped.set()
+            thread.join()
+
+    def ids(self, index):
+        self.spec.client.call("POST", f"/{index}/_refresh")
+        return {hit["_id"] for hit in self.spec.client.call("GET", f"/{index}/_search?size=10000")["hits"]["hits"]}
+
+    def test_an_earlier_snapshot_and_a_replaced_history(self):
+        """The restore repeats the primary term of the earlier snapshot. `rewound` keeps its UUID, and repeats sequence numbers."""
+        self.start(nodes=1, rules=QUICK)
+        client, downtime = self.spec.client, ("--yes", "--accept-downtime", *NO_TRIAL)
+        first = {f"first-{n}" for n in range(10)}
+        for index in ("shop", "rewound"):
+            client.call("PUT", f"/{index}", {"settings": {"number_of_replicas": 0}})
+            bulk(client, index, ((one, {"n": 1}) for one in first))
+        self.drover("restart", NAME, *downtime)
+        [(repository, earlier)] = [(name, one["snapshot"]) for name in client.call("GET", "/_snapshot")
+                                   for one in client.call("GET", f"/_snapshot/{name}/_all")["snapshots"]]
+        bulk(client, "rewound", ((f"second-{n}", {"n": 2}) for n in range(90)))
+        backup = self.ids("rewound")
+        self.drover("upgrade", NAME, "--to", NEW, *downtime)
+        client.call("POST", "/rewound/_close")
+        client.call("POST", f"/_snapshot/{repository}/{earlier}/_restore?wait_for_completion", {"indices": "rewound"})
+        newer = {f"newer-{n}" for n in range(200)}
+        for index in ("shop", "rewound"):
+            bulk(client, index, ((one, {"n": 3}) for one in newer))
+            client.call("DELETE", f"/{index}/_doc/first-0")
+        with self.eager_client("shop") as acknowledged:
+            ending = self.drover("rollback", NAME, "--tier", "3", *KEEP, *NO_TRIAL, status=None)
+        self.assertTrue(acknowledged)
+        self.assertEqual(set(acknowledged) - self.ids("shop"), set())
+        self.assertEqual({one for one in self.ids("shop") if not one.startswith("fresh")}, (first | newer) - {"first-0"})
+        self.assertEqual(self.ids("rewound"), backup)
+        self.assertIn("rewound: it was restored from a snapshot", ending)
+
+
 class LongTest(HealthCase):
     def test_later_on_three_secured_hosts(self):
         with exclusive():
@@ -119,5 +174,5 @@ if __name__ == "__main__":
         sys.exit(77)
     with exclusive():
         hosts.bring_up(3, "h2")
-        images.ensure([NEW, THREE])
+        images.ensure([OLD, NEW, THREE])
     unittest.main()

@@ -241,6 +241,7 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
     DROVER_RETURN_IF_ERROR(ReadEarlierRuns(*parts.rollouts, *rollback, &plan));
     if (plan.shown.is_complete()) return plan;
     plan.marks = rollback->plan->undo->expected.marks;
+    plan.restored = rollback->writes.restored;
   } else if (const auto inventory = history.WithSnapshotInventory(*upgrade).inventory) {
     plan.marks = inventory->marks.is_read ? inventory->marks : inventory->marks_at_stop;
   }

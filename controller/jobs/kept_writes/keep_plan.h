@@ -23,7 +23,7 @@ struct KeepPlan {
   std::shared_ptr<opensearch::RestClient> live = {};
   rollout::Version version = {};
   rollout::Watermark watermark = {};
-  rollout::WriteMarks marks = {};
+  rollout::WriteMarks marks = {}, restored = {};
   std::vector<RetainedSource> sources = {};
   std::set<std::string> finished = {};  // the indexes that an earlier run has kept whole
 };

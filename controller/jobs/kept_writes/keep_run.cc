@@ -130,7 +130,8 @@ class WriteKeeper {
                          .target = {},
                          .shard = shard.shard,
                          .backup = shard.backup,
-                         .operations = shard.operations,
+                         .retained = shard.retained,
+                         .restored = plan_.restored.Of(name, shard.shard),
                          .go_on = [this, result](Millis delay) { return GoOn(*result, delay); }};
     DROVER_ASSIGN_OR_RETURN(order.index, ReadDefinition(node_->client(), name));
     const auto backup = plan_.marks.indexes.find(name);
@@ -153,7 +154,7 @@ class WriteKeeper {
     if (copied.ok()) return;
     const uint64_t changed =
         CountChanged(node_->client(), name, shard.shard, shard.backup.operations)
-            .value_or(shard.operations - shard.backup.operations);
+            .value_or(shard.retained.operations - shard.backup.operations);
     result.set_not_kept(result.not_kept() + changed -
                         std::min(changed, HandledDocuments(result) - before));
     result.set_reason(Message(copied));

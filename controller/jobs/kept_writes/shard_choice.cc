@@ -21,14 +21,17 @@ ChangedIndex ChangesOf(const std::string& name, const rollout::IndexMarks& index
         newest = std::max(newest, std::optional(std::tuple(own.shards[shard].term,
                                                            own.shards[shard].operations, node)));
     }
-    // An index that was created during the backup is in its first term.
     const rollout::ShardMark mark =
-        before == nullptr ? rollout::ShardMark{0, 1} : before->shards.at(shard);
+        before == nullptr ? rollout::ShardMark() : before->shards.at(shard);
     const auto [term, operations, node] = newest.value_or(std::tuple(0, 0, 0));
-    if (!newest || operations < mark.operations) {
+    const rollout::ShardMark retained = nodes[node].marks.Of(name, shard);
+    if (newest && !mark.history.empty() && retained.history != mark.history) {
+      changed.gap = "it was restored from a snapshot after the backup, or its shard " +
+                    std::to_string(shard) + " was given an empty or outdated primary";
+    } else if (!newest || operations < mark.operations) {
       changed.gap = "no node has retained a current copy of shard " + std::to_string(shard);
     } else if (operations > mark.operations || (before == nullptr && shard == 0)) {
-      changed.shards.push_back({shard, node, mark, operations});
+      changed.shards.push_back({shard, node, mark, retained});
     }
   }
   return changed;

@@ -20,8 +20,7 @@ struct RetainedContents {
 
 struct ChangedShard {
   size_t shard = 0, node = 0;
-  rollout::ShardMark backup;
-  uint64_t operations = 0;
+  rollout::ShardMark backup, retained;
 };
 
 struct ChangedIndex {

@@ -9,6 +9,7 @@
 #include "controller/jobs/rehearsal/generated_searches.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/write_marks.h"
 
 namespace drover::jobs {
 namespace {
@@ -37,7 +38,7 @@ class PageReader {
         path_("/" + Escape(order.index.name) +
               "/_search?preference=_shards:" + std::to_string(order.shard) + "&" + options),
         next_(from),
-        end_(order.operations),
+        end_(with_source ? order.retained.operations : order.backup.operations),
         with_source_(with_source) {}
 
   // Empty at the end.
@@ -76,6 +77,7 @@ class ShardCopier {
 
   Status Run() {
     const uint64_t mark = order_.backup.operations;
+    if (order_.target.is_restored && mark > 0) DROVER_RETURN_IF_ERROR(FindBackupHistory());
     PageReader reader(retained_, order_, WithoutPipeline(order_.index.settings), mark, true);
     uint64_t seen = 0;
     for (StatusOr<Documents> page = reader.Next(); !page.ok() || !page->empty();) {
@@ -86,16 +88,45 @@ class ShardCopier {
       page = next.get();
     }
     // A deletion takes a sequence number too, and leaves no document with it.
-    return order_.target.is_restored && seen < order_.operations - mark ? DeleteMissing()
-                                                                        : OkStatus();
+    return !history_.empty() && seen < order_.retained.operations - mark ? DeleteMissing()
+                                                                         : OkStatus();
   }
 
  private:
   enum class Outcome : uint8_t { kDone, kConflict, kRejected };
 
   [[nodiscard]] bool IsOfBackup(const StoredDocument& present) const {
-    return order_.target.is_restored && present.index == order_.index.name &&
-           present.term <= order_.backup.term;
+    return !history_.empty() && present.index == order_.index.name &&
+           present.sequence < order_.backup.operations;
+  }
+
+  // Volume backups keep the history, and a snapshot begins another one with the same documents. A
+  // mark of release 0.1.0 has none, so only the first can be recognized.
+  Status FindBackupHistory() {
+    DROVER_ASSIGN_OR_RETURN(const std::string now, ReadLiveHistory());
+    const rollout::ShardMark &backup = order_.backup, &restored = order_.restored;
+    const bool is_same =
+        now == order_.retained.history || (!backup.history.empty() && now == restored.history);
+    if (is_same && (restored.history.empty() || restored.operations >= backup.operations)) {
+      history_ = now;
+    } else {
+      result_.set_reason(
+          "Drover cannot tell which of its documents are from the backup, so it has copied no "
+          "update or deletion");
+    }
+    return OkStatus();
+  }
+
+  StatusOr<std::string> ReadLiveHistory() {
+    return opensearch::ReadHistory(live_, {order_.index.name, order_.shard});
+  }
+
+  // The owner may have restored the index since the copy began.
+  StatusOr<std::vector<Outcome>> ChangeBackupDocuments(const std::vector<std::string>& actions) {
+    if (actions.empty()) return std::vector<Outcome>();
+    DROVER_ASSIGN_OR_RETURN(const std::string now, ReadLiveHistory());
+    if (now != history_) return FailedPrecondition("it was replaced during the copy");
+    return SendActions(actions);
   }
 
   // With `present`, it takes effect only if nobody has changed that since it was read.
@@ -149,8 +180,8 @@ class ShardCopier {
   }
 
   // Returns how many took effect. In a conflict, a client was faster.
-  StatusOr<uint64_t> SendConditional(const std::vector<std::string>& actions) {
-    DROVER_ASSIGN_OR_RETURN(const std::vector<Outcome> outcomes, SendActions(actions));
+  StatusOr<uint64_t> CountConflicts(StatusOr<std::vector<Outcome>> sent) {
+    DROVER_ASSIGN_OR_RETURN(const std::vector<Outcome> outcomes, std::move(sent));
     result_.set_superseded(result_.superseded() +
                            static_cast<uint64_t>(std::ranges::count(outcomes, Outcome::kConflict)));
     return static_cast<uint64_t>(std::ranges::count(outcomes, Outcome::kDone));
@@ -175,9 +206,9 @@ class ShardCopier {
 
   void Compare(const StoredDocument& document, const std::optional<StoredDocument>& present,
                std::vector<std::string>* updates) {
-    if (present && IsOfBackup(*present) && present->sequence < document.sequence) {
+    if (present && IsOfBackup(*present)) {
       updates->push_back(Action("index", present->index, document, &*present));
-    } else if (present && (IsOfBackup(*present) || present->source == document.source)) {
+    } else if (present && present->source == document.source) {
       result_.set_present(result_.present() + 1);
     } else {
       result_.set_superseded(result_.superseded() + 1);
@@ -210,10 +241,10 @@ class ShardCopier {
                               GetDocuments(live_, order_.index.name, conflicts, true));
       for (size_t i = 0; i < conflicts.size(); ++i) Compare(conflicts[i], present[i], &updates);
     } else {
-      DROVER_ASSIGN_OR_RETURN(created, SendConditional(creations));
+      DROVER_ASSIGN_OR_RETURN(created, CountConflicts(SendActions(creations)));
     }
     result_.set_created(result_.created() + created);
-    DROVER_ASSIGN_OR_RETURN(const uint64_t updated, SendConditional(updates));
+    DROVER_ASSIGN_OR_RETURN(const uint64_t updated, CountConflicts(ChangeBackupDocuments(updates)));
     result_.set_updated(result_.updated() + updated);
     return OkStatus();
   }
@@ -234,7 +265,8 @@ class ShardCopier {
         if (!kept[i]) deletions.push_back(Action("delete", page[i].index, page[i], &page[i]));
       }
       // A conflict is no news here: the search may not have seen an update of this copy yet.
-      DROVER_ASSIGN_OR_RETURN(const std::vector<Outcome> outcomes, SendActions(deletions));
+      DROVER_ASSIGN_OR_RETURN(const std::vector<Outcome> outcomes,
+                              ChangeBackupDocuments(deletions));
       result_.set_deleted(result_.deleted() +
                           static_cast<uint64_t>(std::ranges::count(outcomes, Outcome::kDone)));
     }
@@ -244,6 +276,7 @@ class ShardCopier {
   RestClient& live_;
   const ShardCopyOrder& order_;
   control::v1::KeptIndex& result_;
+  std::string history_;  // of the live shard; empty unless it continues the backup
 };
 
 }  // namespace

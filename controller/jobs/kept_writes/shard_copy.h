@@ -13,13 +13,14 @@ struct ShardCopyOrder {
   IndexDefinition index;
   TargetIndex target;
   size_t shard = 0;
-  rollout::ShardMark backup;  // a document with a higher term was written after the rollback
-  uint64_t operations = 0;    // of the retained shard
+  // Before the backup, in the retained data, and at the end of the rollback.
+  rollout::ShardMark backup, retained, restored;
   // Is called before each write, also to wait for `delay`. An error ends the copy.
   std::function<Status(Millis delay)> go_on;
 };
 
-// Adds to the counts of `result`, also if it fails. It may be repeated at any point.
+// Adds to the counts of `result`, also if it fails. It may be repeated at any point. It changes or
+// deletes only documents of the backup: those below its mark, in a history that continues it.
 Status CopyShard(opensearch::RestClient& retained, opensearch::RestClient& live,
                  const ShardCopyOrder& order, control::v1::KeptIndex* result);
 

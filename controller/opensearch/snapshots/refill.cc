@@ -191,7 +191,8 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                                    const rollout::RestoreMetadata& order,
                                                    const std::string& repository,
-                                                   const std::string& snapshot) {
+                                                   const std::string& snapshot,
+                                                   const rollout::WriteMarks& marks) {
   std::vector<std::string> sentences;
   const auto note = [&sentences](const std::string& what, const Status& status) {
     if (status.code() == StatusCode::kUnavailable) return status;
@@ -216,7 +217,7 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                     api.RestoreWriteAliases(repository, snapshot)));
     DROVER_RETURN_IF_ERROR(note_all("what clients wrote before the restore stays in the index " +
                                         rollout::SavedWritesIndex(snapshot),
-                                    api.WriteSavedWrites(snapshot)));
+                                    api.WriteSavedWrites(snapshot, marks)));
   }
   for (const rollout::RepositorySpec& one : order.repositories) {
     DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",

@@ -20,7 +20,8 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                                    const rollout::RestoreMetadata& order,
                                                    const std::string& repository,
-                                                   const std::string& snapshot);
+                                                   const std::string& snapshot,
+                                                   const rollout::WriteMarks& marks = {});
 
 // Has the running cluster check the requests that would restore the whole snapshot, or those of
 // them that Drover's user may send. Changes nothing. FAILED_PRECONDITION: the snapshot is

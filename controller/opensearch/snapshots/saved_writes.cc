@@ -175,7 +175,8 @@ Status DescribeUnsaved(RestClient& client, const std::string& index, const Statu
 // Counts what the cluster rejects while the saved documents are written back.
 class SavedWriter {
  public:
-  explicit SavedWriter(RestClient& client) : client_(client) {}
+  SavedWriter(RestClient& client, const rollout::WriteMarks& marks)
+      : client_(client), marks_(marks) {}
 
   Status WritePage(const json& hits) {
     std::string lines;
@@ -228,34 +229,32 @@ class SavedWriter {
       first_reason_ = Text(At(result, {"error", "type"})) + " of " + Text(At(result, {"_index"}));
   }
 
-  // The index has a document of that ID. One of the current primary term was written since the
-  // restore, and stays. The snapshot's is merged, because the client may have sent only a part.
+  // The index has a document of that ID. The snapshot's is merged, because the client may have sent
+  // only a part. One at or above the mark may have been written since the restore, and stays.
   StatusOr<std::string> UpdateOf(const json& saved, const json& conflict) {
     const std::string index = Text(At(conflict, {"_index"}));
     if (index.starts_with(".ds-")) return "";  // a data stream would have refused it too
-    if (!terms_.contains(index)) {
-      DROVER_ASSIGN_OR_RETURN(const json state,
-                              SendJson(client_, "GET",
-                                       "/_cluster/state/metadata/" + Escape(index) +
-                                           "?filter_path=metadata.indices.*.primary_terms"));
-      terms_[index] = At(state, {"metadata", "indices", index.c_str(), "primary_terms"});
-    }
     json target = At(saved, {"target"});
     target["_index"] = index;
     target.erase("pipeline");
-    DROVER_ASSIGN_OR_RETURN(const json found, SendJson(client_, "POST", "/_mget?_source=false",
-                                                       {{"docs", json::array({target})}}));
+    DROVER_ASSIGN_OR_RETURN(const json found,
+                            SendJson(client_, "POST", "/_mget", {{"docs", json::array({target})}}));
     const json& present = At(found, {"docs"}).empty() ? found : found["docs"].front();
     if (present.contains("error")) return Unavailable("index " + index + " cannot be read now");
-    const json& term = At(terms_[index], {Text(At(conflict, {"error", "shard"})).c_str()});
-    if (!Truth(At(present, {"found"})) || At(present, {"_primary_term"}) == term) return "";
+    if (!Truth(At(present, {"found"})) || At(present, {"_source"}) == At(saved, {"document"}))
+      return "";
+    const rollout::ShardMark mark = marks_.Of(index, Unsigned(At(conflict, {"error", "shard"})));
+    if (Unsigned(At(present, {"_seq_no"})) >= mark.operations) {
+      if (rejected_++ == 0) first_reason_ = "a possibly newer document of its ID in " + index;
+      return "";
+    }
     target["if_seq_no"] = At(present, {"_seq_no"});
     target["if_primary_term"] = At(present, {"_primary_term"});
     return Dump({{"update", target}}) + "\n" + Dump({{"doc", At(saved, {"document"})}}) + "\n";
   }
 
   RestClient& client_;
-  std::map<std::string, json> terms_;  // by index and shard
+  const rollout::WriteMarks& marks_;
   std::map<std::string, bool> has_alias_;
   uint64_t merged_ = 0;
   uint64_t rejected_ = 0;
@@ -359,13 +358,13 @@ Status AwaitHeldWrites(RestClient& client) {
   return OkStatus();
 }
 
-StatusOr<std::vector<std::string>> WriteSavedWrites(RestClient& client,
-                                                    const std::string& snapshot) {
+StatusOr<std::vector<std::string>> WriteSavedWrites(RestClient& client, const std::string& snapshot,
+                                                    const rollout::WriteMarks& marks) {
   const std::string saved = rollout::SavedWritesIndex(snapshot);
   DROVER_ASSIGN_OR_RETURN(const RestAnswer there,
                           client.Call({.path = "/" + Escape(saved) + "/_settings"}));
   if (there.status == kIndexNotFound) return std::vector<std::string>();
-  SavedWriter writer(client);
+  SavedWriter writer(client, marks);
   DROVER_ASSIGN_OR_RETURN(
       const uint64_t count,
       ForEachPage(client, saved, [&writer](const json& hits) { return writer.WritePage(hits); }));

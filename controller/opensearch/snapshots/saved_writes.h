@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "controller/rollout/planning/inventory.h"
 
 namespace drover::opensearch {
 
@@ -30,10 +31,10 @@ StatusOr<std::vector<std::string>> IndexesForTemplates(RestClient& client,
 // for the name of a restored alias would get a 400, which shippers drop.
 Status AwaitHeldWrites(RestClient& client);
 
-// Writes the saved documents to their names, and deletes their index unless one is rejected.
-// Returns sentences for the outcome.
-StatusOr<std::vector<std::string>> WriteSavedWrites(RestClient& client,
-                                                    const std::string& snapshot);
+// Writes the saved documents to their names, and deletes their index unless one is left out.
+// `marks` are those of the snapshot. Returns sentences for the outcome.
+StatusOr<std::vector<std::string>> WriteSavedWrites(RestClient& client, const std::string& snapshot,
+                                                    const rollout::WriteMarks& marks);
 
 }  // namespace drover::opensearch
 

@@ -35,7 +35,11 @@ inline constexpr char kOmittedSecret[] = "<secret>";
 
 struct ShardMark {
   uint64_t operations = 0;  // its checkpoint plus one, so a later write has at least this _seq_no
-  uint64_t term = 0;        // its primary term
+  // Its primary term. That only orders the copies of a shard: a restore can repeat a term.
+  uint64_t term = 0;
+  // Its history_uuid; empty if unknown. A restore from a snapshot and a forced primary change it,
+  // and can repeat sequence numbers.
+  std::string history = {};
   bool operator==(const ShardMark&) const = default;
 };
 
@@ -51,6 +55,14 @@ struct WriteMarks {
   bool is_read = false;
   std::map<std::string, IndexMarks> indexes = {};
   bool operator==(const WriteMarks&) const = default;
+
+  // One without operations and history if there is none.
+  [[nodiscard]] ShardMark Of(const std::string& index, size_t shard) const {
+    const auto found = indexes.find(index);
+    return found == indexes.end() || shard >= found->second.shards.size()
+               ? ShardMark()
+               : found->second.shards[shard];
+  }
 };
 
 struct Inventory {

@@ -73,7 +73,7 @@ DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, 
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
-DROVER_STORED(rollout::ShardMark, operations, term)
+DROVER_STORED(rollout::ShardMark, operations, term, history)
 DROVER_STORED(rollout::IndexMarks, uuid, created, shards)
 DROVER_STORED(rollout::WriteMarks, is_read, indexes)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created, sections_at_stop,
@@ -191,13 +191,14 @@ DROVER_STORED(rollout::PendingUndo, hook, key, node, node_id, host, project, ser
               serving, next_try, left_out, unverified, error, output)
 DROVER_STORED(rollout::HookState, members, pending, timeouts)
 // The plan, the checks and the inventory have rows of their own.
+DROVER_STORED(rollout::RetainedWrites, restored)
 DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
               refused, changes, batch, members, companions, cleanup, hooks, clear_archived,
               lost_settings, no_return_announced, snapshot, snapshot_done, rolling, restoring,
               drain, attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
               lost_hosts, rollback, finishing, refill, new_uuid, interrupted_tasks, next_action,
               sequence, created_at, started_at, ended_at, started_by, outcome, checks, inventory,
-              backups, membership, returning, stack, summary, reported_changes, prospects)
+              backups, membership, returning, stack, summary, reported_changes, prospects, writes)
 
 DROVER_STORED(campaign::Amount, number, percent)
 DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)

@@ -59,6 +59,15 @@ TEST(ShardChoiceTest, AStaleOrMissingShardIsAGap) {
   }
 }
 
+TEST(ShardChoiceTest, AnotherHistoryIsAGapWhereverItEnds) {
+  for (const uint64_t operations : {5U, 10U, 200U}) {
+    auto changes = ChooseShards(NodeWith("u", 1, {10, 1, "first"}).marks,
+                                {NodeWith("u", 1, {operations, 2, "second"})});
+    EXPECT_THAT(changes["logs"].shards, IsEmpty());
+    EXPECT_THAT(changes["logs"].gap, HasSubstr("restored from a snapshot"));
+  }
+}
+
 TEST(ShardChoiceTest, ANodeThatStoppedEarlyDoesNotBringBackADeletedIndex) {
   auto changes = ChooseShards(BackupOfLogs(), {NodeWith("u", 1, {20, 2}), {{true, {}}, {}, {"u"}}});
   EXPECT_TRUE(changes["logs"].is_deleted);
@@ -70,6 +79,10 @@ class ScriptedNode final : public opensearch::Transport {
  public:
   StatusOr<WireAnswer> Send(const opensearch::WireRequest& request) override {
     if (request.path.starts_with("/_bulk")) written += request.body;
+    if (request.path.starts_with("/logs/_stats")) {
+      return WireAnswer{200, R"({"indices":{"logs":{"shards":{"0":[{"routing":{"primary":true},)"
+                             R"("commit":{"user_data":{"history_uuid":"h"}}}]}}}})"};
+    }
     if (answers.empty()) return WireAnswer{500, R"({"error":{"type":"broken","reason":"secret"}})"};
     WireAnswer answer{200, answers.front()};
     answers.pop_front();
@@ -105,7 +118,8 @@ class ShardCopyTest : public ::testing::Test {
       waited_ += delay;
       return OkStatus();
     };
-    return CopyShard(retained, live, {{"logs", "", {}, {}, {}}, {true}, 0, {10, 1}, 11, go_on},
+    return CopyShard(retained, live,
+                     {{"logs", "", {}, {}, {}}, {true}, 0, {10, 1, "h"}, {11, 2, "h"}, {}, go_on},
                      &result_);
   }
 
@@ -126,7 +140,7 @@ TEST_F(ShardCopyTest, AnUpdateWaitsAfterA429AndIsConditional) {
 
 TEST_F(ShardCopyTest, AWriteSinceTheRollbackWins) {
   retained_->answers = {Hits(1, Hit("a", 10, 2, R"(,"_source":{"n":1})"))};
-  live_->answers = {Item(409), R"({"docs":[)" + Hit("a", 3, 2, R"(,"_source":{"n":2})") + "]}"};
+  live_->answers = {Item(409), R"({"docs":[)" + Hit("a", 10, 1, R"(,"_source":{"n":2})") + "]}"};
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(result_.superseded(), 1U);
   EXPECT_EQ(result_.updated(), 0U);
@@ -134,7 +148,7 @@ TEST_F(ShardCopyTest, AWriteSinceTheRollbackWins) {
 
 TEST_F(ShardCopyTest, OnlyADocumentOfTheBackupIsDeleted) {
   retained_->answers = {Hits(0, ""), R"({"docs":[{"found":false}]})"};
-  live_->answers = {Hits(2, Hit("old", 3, 1) + "," + Hit("new", 10, 2)), Item(200)};
+  live_->answers = {Hits(2, Hit("old", 3, 1) + "," + Hit("new", 10, 1)), Item(200)};
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(live_->written,
             R"({"delete":{"_id":"old","_index":"logs","if_primary_term":1,"if_seq_no":3}})"

@@ -38,22 +38,21 @@ class SavedWritesTest : public ::testing::Test {
     if (line == "POST /_search/scroll")
       return {200, json({{"hits", {{"total", {{"value", total}}}}}}).dump()};
     if (line == "POST /_mget") {
-      const json found = {{"found", true}, {"_seq_no", 7}, {"_primary_term", term_of_document}};
+      const json found = {{"found", true}, {"_seq_no", 7}, {"_primary_term", 1}};
       return {200, json({{"docs", json::array({found})}}).dump()};
     }
-    if (line.starts_with("GET /_cluster/state"))
-      return {200, R"({"metadata": {"indices": {"logs": {"primary_terms": {"0": 2}}}}})"};
     return {200, line.ends_with("/_count") ? R"({"count": 1})" : R"({"logs": {}})"};
   }
 
   Status Save() { return api->SaveWrites("s", {"logs"}); }
   std::string WriteBack() {
-    const auto sentences = api->WriteSavedWrites("s");
+    const auto sentences = api->WriteSavedWrites("s", {true, {{"logs", {"u", 1, {{mark, 1}}}}}});
     return sentences.ok() ? sentences->at(0) : Message(sentences.status());
   }
 
   std::mutex mutex;
-  int item_status = 201, sequence = 0, late_writes = 0, total = 1, term_of_document = 2;
+  int item_status = 201, sequence = 0, late_writes = 0, total = 1;
+  uint64_t mark = 7;
   std::vector<std::string> deleted, bulks;
   HttpServer server{[this](const SeenRequest& seen) { return Answer(seen); }};
   std::shared_ptr<ClusterApi> api = ApiOf(SpecOf({server.url()}));
@@ -83,9 +82,10 @@ TEST_F(SavedWritesTest, NoIndexIsDeletedUnlessAllOfItIsSaved) {
 
 TEST_F(SavedWritesTest, OnlyADocumentOfTheSnapshotIsUpdated) {
   item_status = 409;
-  EXPECT_THAT(WriteBack(), ::testing::HasSubstr("1, all kept"));
-  EXPECT_EQ(bulks.size(), 1U) << "a client has written it since the restore";
-  term_of_document = 1;
+  EXPECT_THAT(WriteBack(), ::testing::HasSubstr("a possibly newer document"));
+  EXPECT_EQ(bulks.size(), 1U) << "a client may have written it since the restore";
+  EXPECT_THAT(deleted, ::testing::IsEmpty());
+  mark = 8;
   WriteBack();
   EXPECT_THAT(bulks.back(), ::testing::HasSubstr(R"("if_primary_term":1,"if_seq_no":7)"));
 }
