@@ -19,6 +19,8 @@ drover_room(drover_index_calls
     reindex/reindex_client.cc
     reindex/reindex_fit.cc
     reindex/reindex_proof.cc
+    temporary_node/node_plan.cc
+    temporary_node/node_recovery.cc
   DEPENDS drover_opensearch drover_rollout drover_base)
 
 drover_room(drover_jobs
@@ -37,16 +39,17 @@ drover_room(drover_jobs
     discovery/node_endpoints.cc
     discovery/node_groups.cc
     rehearsal/comparison.cc
-    rehearsal/confirmed_node.cc
     rehearsal/index_results.cc
     rehearsal/rehearsal_data.cc
-    rehearsal/rehearsal_host.cc
     rehearsal/rehearsal_run.cc
     reindex/reindex_care.cc
     reindex/reindex_run.cc
     restore_run.cc
     discovery/seed_groups.cc
     selection.cc
+    temporary_node/confirmed_node.cc
+    temporary_node/failures.cc
+    temporary_node/rehearsal_host.cc
   DEPENDS drover_messages drover_index_calls drover_driver drover_opensearch drover_rollout drover_rpc drover_control_proto drover_base)
 
 drover_room(drover_kept_writes

@@ -13,7 +13,7 @@
 #include "common/rpc/channel.h"
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
-#include "controller/jobs/rehearsal/rehearsal_host.h"
+#include "controller/jobs/temporary_node/rehearsal_host.h"
 #include "controller/model/agent_protocol.h"
 #include "controller/model/rehearsal_container.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"

@@ -10,7 +10,7 @@
 #include "common/base/words.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
-#include "controller/jobs/rehearsal/rehearsal_run.h"
+#include "controller/jobs/temporary_node/failures.h"
 #include "controller/opensearch/http/cancel_scope.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"

@@ -4,7 +4,8 @@
 
 #include "common/base/log.h"
 #include "common/health/node_log.h"
-#include "controller/jobs/rehearsal/confirmed_node.h"
+#include "controller/jobs/temporary_node/confirmed_node.h"
+#include "controller/jobs/temporary_node/node_recovery.h"
 #include "controller/model/display_name.h"
 #include "controller/rollout/checks/mounts.h"
 
@@ -32,7 +33,7 @@ StatusOr<RetainedSource> PlanRetainedSource(const rollout::Plan& revert,
                                             const rollout::ClusterObservation& cluster) {
   if (match.node == nullptr || match.service == nullptr)
     return FailedPrecondition(member.name + " is not in the cluster");
-  rollout::RehearsalPlan plan;
+  rollout::TemporaryNodePlan plan;
   plan.project = member.project;
   plan.service = member.service;
   plan.image = member.to_image;
@@ -97,17 +98,17 @@ Status RetainedNode::Start(const std::function<Status(Millis)>& wait) {
   rollout::ClusterSpec spec;
   spec.name = "the retained data of " + source_.name;
   spec.endpoints = {spec.name};
-  std::shared_ptr<opensearch::RehearsalNode> node;
-  while (node == nullptr || !node->StopJobs().ok() || !node->HasRecovered().value_or(false)) {
+  std::optional<NodeRecovery> node;
+  while (!node || !node->StopJobs().ok() || !node->HasRecovered().value_or(false)) {
     DROVER_RETURN_IF_ERROR(limited(kStartPoll));
     DROVER_ASSIGN_OR_RETURN(const fleet::RehearsalView view, host_->Look());
     if (view.state == fleet::RehearsalView::State::kEnded) return WhyEnded(view);
-    if (node != nullptr) continue;
+    if (node) continue;
     const auto confirmed = ConfirmedNode::Confirm(host_);
     if (confirmed.status().code() == StatusCode::kFailedPrecondition) return confirmed.status();
     if (!confirmed.ok()) continue;
-    node = parts_.rehearsal_node(spec.name, *confirmed);
     client_ = std::make_unique<opensearch::RestClient>(spec, opensearch::RestOptions(), *confirmed);
+    node.emplace(*client_);
   }
   return OkStatus();
 }

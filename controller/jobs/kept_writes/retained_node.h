@@ -7,7 +7,7 @@
 #include <string>
 
 #include "controller/jobs/parts.h"
-#include "controller/jobs/rehearsal/rehearsal_host.h"
+#include "controller/jobs/temporary_node/rehearsal_host.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/rollout/planning/match.h"
 

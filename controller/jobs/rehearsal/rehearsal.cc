@@ -25,7 +25,6 @@ constexpr char kJavaOptions[] = "-Xms512m -Xmx512m";
 // For the node's own files, and for an image that is not on the host yet.
 constexpr uint64_t kOwnDisk = 1024 * kMiB;
 constexpr uint64_t kImageDisk = 3072 * kMiB;
-constexpr char kHome[] = "/usr/share/opensearch";
 
 // Where a path lies on the way to, or is, another.
 bool LiesBelow(const std::string& folder, const std::string& path) {
@@ -210,42 +209,12 @@ void DescribeNode(const std::string& id, const Match& match, const Version& to,
   plan->inherited_environment = {"s3.client.*",       "azure.client.*",
                                  "gcs.client.*",      "AWS_*",
                                  "KEYSTORE_PASSWORD", "OPENSEARCH_KEYSTORE_PASSWORD"};
-  plan->left_out_mounts = {std::string(kHome) + "/data"};
+  plan->left_out_mounts = {std::string(kDefaultHome) + "/data"};
   for (const std::string& path : match.node->data_paths) plan->left_out_mounts.push_back(path);
   plan->memory_bytes = kMemory;
 }
 
 }  // namespace
-
-Watermark WatermarkOf(const ClusterObservation& cluster) {
-  return cluster.disk_threshold_enabled ? ParseWatermark(HighWatermarkOf(cluster)) : Watermark();
-}
-
-std::string HomeOrDefault(const NodeView& node) {
-  return HomeOf(node).empty() ? kHome : HomeOf(node);
-}
-
-void AddCommonSettings(const std::string& id, const NodeView& node, RehearsalPlan* plan) {
-  const bool has_security = node.plugins && node.plugins->contains("opensearch-security");
-  plan->settings.insert({{std::string("node.attr.") + kRehearsalAttribute, id},
-                         {"http.port", "9200"},
-                         // Every free byte may be used: nobody else's indexes are on it.
-                         {"cluster.routing.allocation.disk.threshold_enabled", "false"},
-                         {"plugins.security.disabled", has_security ? "true" : ""}});
-  for (const std::string prefix : {"network.", "http.", "transport."}) {
-    for (const char* name : {"host", "bind_host", "publish_host"})
-      plan->settings[prefix + name] = "127.0.0.1";
-  }
-  // The official entrypoint ignores an empty variable, and fails if two give one setting.
-  plan->environment.insert({{"DISABLE_SECURITY_PLUGIN", has_security ? "false" : "true"},
-                            {"DISABLE_INSTALL_DEMO_CONFIG", "true"},
-                            {"DISABLE_PERFORMANCE_ANALYZER_AGENT_CLI", "true"}});
-  plan->environment.insert(plan->settings.begin(), plan->settings.end());
-  const std::string home = HomeOrDefault(node);
-  // Wazuh's images have had it in both places.
-  plan->settings_files.push_back(home + "/config/opensearch.yml");
-  plan->settings_files.push_back(home + "/opensearch.yml");
-}
 
 StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequest& request,
                                       const ClusterSpec& spec, const SnapshotView& snapshot,
@@ -301,16 +270,6 @@ StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const std::string& id, const Rehears
   plan.watermark = WatermarkOf(world.cluster);
   AddCommonSettings(id, *match.node, &plan);
   return plan;
-}
-
-Status CheckHost(const std::string& host, const ProjectView& project) {
-  if (!project.denials.empty()) {
-    std::string text;
-    for (const std::string& denial : project.denials) text += (text.empty() ? "" : "; ") + denial;
-    return PermissionDenied("host " + host + ": " + text);
-  }
-  if (!project.error.empty()) return FailedPrecondition("host " + host + ": " + project.error);
-  return OkStatus();
 }
 
 std::string RehearsedName(const std::string& index) {

@@ -11,14 +11,11 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "controller/rollout/planning/health/watermark.h"
+#include "controller/jobs/temporary_node/node_plan.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
-
-// The node attribute by which a rehearsal knows its node. Its value is the rehearsal's ID.
-inline constexpr char kRehearsalAttribute[] = "drover_rehearsal";
 
 inline constexpr char kInsightsPrefix[] = "top_queries-";
 
@@ -57,10 +54,8 @@ struct RehearsedIndex {
   IndexKind kind = {};
 };
 
-struct RehearsalPlan {
-  std::string cluster;
-  std::string host, project, service;
-  std::string image, version;
+struct RehearsalPlan : TemporaryNodePlan {
+  std::string cluster, host, version;
   SnapshotView snapshot;
   RepositoryView repository;
   std::vector<RehearsedIndex> indices;
@@ -68,18 +63,11 @@ struct RehearsalPlan {
   std::vector<LeftIndex> left_alone, omitted;
   // The indexes that a complete rehearsal accounts for, each with the ID of its kind.
   std::map<std::string, std::string> expected;
-  bool has_older_snapshot = false;  // it was not taken for this rehearsal
-  bool is_owners_choice = false;    // of the indexes or the snapshot, so that kinds may be absent
-  // As in fleet::RehearsalOrder.
-  std::map<std::string, std::string> environment, settings;
-  std::vector<std::string> inherited_environment, left_out_mounts, settings_files;
-  uint64_t memory_bytes = 0;
-  std::string current_version = {};          // empty: no searches are compared
-  std::vector<std::string> left_out = {};    // what the comparison lacks, a sentence each
-  std::vector<std::string> data_paths = {};  // of a copy, which has no snapshot
-  Watermark watermark = {};
+  bool has_older_snapshot = false;   // it was not taken for this rehearsal
+  bool is_owners_choice = false;     // of the indexes or the snapshot, so that kinds may be absent
+  std::string current_version = {};  // empty: no searches are compared
+  std::vector<std::string> left_out = {};  // what the comparison lacks, a sentence each
 
-  [[nodiscard]] bool IsOnCopy() const { return !data_paths.empty(); }
   [[nodiscard]] bool NeedsNetwork() const { return !IsOnCopy() && repository.type != "fs"; }
   [[nodiscard]] bool Compares() const { return !current_version.empty(); }
 };
@@ -112,23 +100,12 @@ bool CanRehearseOnCopy(const ClusterSpec& spec, const World& world);
 StatusOr<RehearsalPlan> PlanRehearsalOnCopy(const std::string& id, const RehearsalRequest& request,
                                             const ClusterSpec& spec, const World& world);
 
-// Whether the chosen host allows it, by what its agent says of the image and the verb "Rehearse":
-// PERMISSION_DENIED with its sentences.
-Status CheckHost(const std::string& host, const ProjectView& project);
-
 // Under which name an index is restored into the node. Under its own name, a plugin would act on
 // what is in its index (send alerts, delete old indexes), or would have created it already.
 std::string RehearsedName(const std::string& index);
 
 // What to do about an index that did not come up.
 std::string RehearsalRemedy(const RehearsalPlan& plan, const RehearsedIndex& index);
-
-Watermark WatermarkOf(const ClusterObservation& cluster);
-std::string HomeOrDefault(const NodeView& node);
-
-// `plan` has the settings that depend on its source of data. An image may read either variables or
-// opensearch.yml, so each setting goes into both.
-void AddCommonSettings(const std::string& id, const NodeView& node, RehearsalPlan* plan);
 
 }  // namespace drover::rollout
 

@@ -113,11 +113,6 @@ class SnapshotData final : public RehearsalData {
 
 }  // namespace
 
-bool IsPassing(const Status& status) {
-  return status.code() == StatusCode::kUnavailable ||
-         status.code() == StatusCode::kDeadlineExceeded;
-}
-
 std::unique_ptr<RehearsalData> MakeRehearsalData(const rollout::RehearsalPlan& plan,
                                                  opensearch::RehearsalNode& node,
                                                  const RehearsalLimits& limits) {

@@ -7,6 +7,7 @@
 
 #include "common/base/time.h"
 #include "controller/jobs/rehearsal/index_results.h"
+#include "controller/jobs/temporary_node/failures.h"
 
 namespace drover::jobs {
 
@@ -17,9 +18,6 @@ struct RehearsalLimits {
   Millis away{60'000};       // without an answer of the host or the node
   Millis recovery{900'000};  // for the shards of a copy to start
 };
-
-// The host or the node may answer the next time.
-bool IsPassing(const Status& status);
 
 // Serves one start of a node. Each call is short, and is repeated until it has a result, also after
 // an error that IsPassing. Not thread safe.

@@ -6,6 +6,7 @@
 #include "controller/jobs/rehearsal/generated_searches.h"
 #include "controller/jobs/rehearsal/rehearsal.h"
 #include "controller/jobs/rehearsal/search_results.h"
+#include "controller/jobs/temporary_node/node_recovery.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -150,30 +151,8 @@ class RestRehearsalNode final : public RehearsalNode {
         .status();
   }
 
-  Status StopJobs() override {
-    DROVER_RETURN_IF_ERROR(Disable("cluster.routing.allocation.disk.threshold_enabled"));
-    // Only a node with the plugin knows these.
-    Disable("plugins.index_state_management.enabled").IgnoreError();
-    for (const std::string metric : {"latency", "cpu", "memory"})
-      Disable("search.insights.top_queries." + metric + ".enabled").IgnoreError();
-    return OkStatus();
-  }
-
-  StatusOr<bool> HasRecovered() override {
-    const RestRequest request{
-        .path =
-            "/_cluster/health?wait_for_events=languid&wait_for_no_initializing_shards=true"
-            "&timeout=5s",
-        .timeout = kLongest};
-    DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
-    DROVER_ASSIGN_OR_RETURN(const json health, SuccessJson(request, answer, 408));
-    const bool is_idle = answer.status != 408 &&
-                         Integer(At(health, {"initializing_shards"})) == 0 &&
-                         Integer(At(health, {"number_of_in_flight_fetch"})) == 0;
-    // For a moment, it is red and idle between the search for a shard's files and its start.
-    const bool was_idle = std::exchange(was_idle_, is_idle);
-    return is_idle && (was_idle || Text(At(health, {"status"})) != "red");
-  }
+  Status StopJobs() override { return recovery_.StopJobs(); }
+  StatusOr<bool> HasRecovered() override { return recovery_.HasRecovered(); }
 
   StatusOr<bool> Settle() override {
     const RestRequest stats{
@@ -199,15 +178,6 @@ class RestRehearsalNode final : public RehearsalNode {
   }
 
  private:
-  Status Disable(const std::string& setting) {
-    const StatusOr<json> answer = Ask({.method = "PUT",
-                                       .path = "/_cluster/settings",
-                                       .body = Dump({{"transient", {{setting, false}}}}),
-                                       .timeout = kQuick});
-    // An archived setting or a block refuses it for good, which does no harm.
-    return answer.status().code() == StatusCode::kFailedPrecondition ? OkStatus() : answer.status();
-  }
-
   StatusOr<json> Ask(const RestRequest& request) {
     DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
     return SuccessJson(request, answer);
@@ -227,7 +197,7 @@ class RestRehearsalNode final : public RehearsalNode {
   }
 
   RestClient client_;
-  bool was_idle_ = false;
+  jobs::NodeRecovery recovery_{client_};
 };
 
 }  // namespace

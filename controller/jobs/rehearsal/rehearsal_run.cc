@@ -7,7 +7,7 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/proto_time.h"
 #include "controller/jobs/messages.h"
-#include "controller/jobs/rehearsal/confirmed_node.h"
+#include "controller/jobs/temporary_node/confirmed_node.h"
 #include "controller/rollout/planning/paths.h"
 
 namespace drover::jobs {
@@ -41,19 +41,6 @@ void Describe(const rollout::RehearsalPlan& plan, const std::string& container,
 }
 
 }  // namespace
-
-grpc::Status RehearsalRefusal(const Status& status, const std::string& host) {
-  driver::Refusal refusal;
-  if (status.code() == StatusCode::kPermissionDenied) {
-    refusal.reason = driver::RefusalReason::kPolicy;
-  } else if (IsPassing(status)) {
-    refusal.reason = driver::RefusalReason::kHostsUnreachable;
-    if (!host.empty()) refusal.hosts = {host};
-  } else if (status.code() == StatusCode::kFailedPrecondition) {
-    refusal.reason = driver::RefusalReason::kCheck;
-  }
-  return ToGrpc(status, refusal);
-}
 
 RehearsalRun::RehearsalRun(std::shared_ptr<RehearsalHost> host,
                            opensearch::RehearsalNodeFactory make_node, Order order,

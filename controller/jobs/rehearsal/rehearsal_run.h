@@ -14,9 +14,9 @@
 #include "controller/jobs/rehearsal/comparison.h"
 #include "controller/jobs/rehearsal/rehearsal.h"
 #include "controller/jobs/rehearsal/rehearsal_data.h"
-#include "controller/jobs/rehearsal/rehearsal_host.h"
 #include "controller/jobs/rehearsal/rehearsal_node.h"
 #include "controller/jobs/source.h"
+#include "controller/jobs/temporary_node/rehearsal_host.h"
 #include "drover/control/v1/rehearsal.pb.h"
 
 namespace drover::jobs {
@@ -103,9 +103,6 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   Ticks::time_point next_look_{}, since_{}, step_began_ = Ticks::now();
   std::optional<Ticks::time_point> away_since_;
 };
-
-// What a refusal is to a program: by the host's policy, by a check, or a host that is away.
-grpc::Status RehearsalRefusal(const Status& status, const std::string& host);
 
 }  // namespace drover::jobs
 

@@ -1,10 +1,10 @@
-#include "controller/jobs/rehearsal/confirmed_node.h"
+#include "controller/jobs/temporary_node/confirmed_node.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "controller/jobs/rehearsal/rehearsal.h"
+#include "controller/jobs/temporary_node/node_plan.h"
 #include "controller/opensearch/parse/json_access.h"
 
 namespace drover::jobs {

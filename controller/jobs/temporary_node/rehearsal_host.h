@@ -1,13 +1,13 @@
 // One rehearsal's container on its host, by calls that block.
-#ifndef DROVER_CONTROLLER_JOBS_REHEARSAL_REHEARSAL_HOST_H_
-#define DROVER_CONTROLLER_JOBS_REHEARSAL_REHEARSAL_HOST_H_
+#ifndef DROVER_CONTROLLER_JOBS_TEMPORARY_NODE_REHEARSAL_HOST_H_
+#define DROVER_CONTROLLER_JOBS_TEMPORARY_NODE_REHEARSAL_HOST_H_
 
 #include <atomic>
 #include <string>
 
 #include "controller/fleet/agents.h"
 #include "controller/fleet/rehearsal_hosts.h"
-#include "controller/jobs/rehearsal/rehearsal.h"
+#include "controller/jobs/temporary_node/node_plan.h"
 #include "controller/opensearch/http/transport.h"
 
 namespace drover::jobs {
@@ -16,7 +16,7 @@ namespace drover::jobs {
 // gone after it.
 inline constexpr Millis kRehearsalLease{90'000};
 
-fleet::RehearsalOrder OrderOf(const rollout::RehearsalPlan& plan, bool full_copy);
+fleet::RehearsalOrder OrderOf(const rollout::TemporaryNodePlan& plan, bool full_copy);
 
 // Whether the host's policy allows the images and operations of `question`.
 Status AskHost(fleet::Agents& agents, const std::string& host, const std::string& project,
@@ -44,4 +44,4 @@ class RehearsalHost final {
 
 }  // namespace drover::jobs
 
-#endif  // DROVER_CONTROLLER_JOBS_REHEARSAL_REHEARSAL_HOST_H_
+#endif  // DROVER_CONTROLLER_JOBS_TEMPORARY_NODE_REHEARSAL_HOST_H_

@@ -1,12 +1,12 @@
 // The only way to write to a rehearsal's node.
-#ifndef DROVER_CONTROLLER_JOBS_REHEARSAL_CONFIRMED_NODE_H_
-#define DROVER_CONTROLLER_JOBS_REHEARSAL_CONFIRMED_NODE_H_
+#ifndef DROVER_CONTROLLER_JOBS_TEMPORARY_NODE_CONFIRMED_NODE_H_
+#define DROVER_CONTROLLER_JOBS_TEMPORARY_NODE_CONFIRMED_NODE_H_
 
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "controller/jobs/rehearsal/rehearsal_host.h"
+#include "controller/jobs/temporary_node/rehearsal_host.h"
 #include "controller/opensearch/http/transport.h"
 
 namespace drover::jobs {
@@ -39,4 +39,4 @@ class ConfirmedNode final : public opensearch::Transport {
 
 }  // namespace drover::jobs
 
-#endif  // DROVER_CONTROLLER_JOBS_REHEARSAL_CONFIRMED_NODE_H_
+#endif  // DROVER_CONTROLLER_JOBS_TEMPORARY_NODE_CONFIRMED_NODE_H_

@@ -1,4 +1,4 @@
-#include "controller/jobs/rehearsal/rehearsal_host.h"
+#include "controller/jobs/temporary_node/rehearsal_host.h"
 
 #include <utility>
 
@@ -15,7 +15,7 @@ constexpr int kHttpPort = 9200;
 
 }  // namespace
 
-fleet::RehearsalOrder OrderOf(const rollout::RehearsalPlan& plan, bool full_copy) {
+fleet::RehearsalOrder OrderOf(const rollout::TemporaryNodePlan& plan, bool full_copy) {
   std::optional<fleet::RehearsalCopy> copy;
   if (plan.IsOnCopy()) {
     copy = {plan.data_paths, plan.watermark.used_percent,
