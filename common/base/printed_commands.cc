@@ -68,6 +68,10 @@ std::string UpdateAgents(const std::vector<std::string>& hosts) {
 
 std::string RevokeHost(const std::string& host) { return CommandOn("host revoke", host); }
 
+std::string GiveUpWrites(const std::string& rollback) {
+  return "drover dismiss writes " + rollback;
+}
+
 std::string KeepWrites(const std::string& cluster) { return Rollback(cluster) + " --keep-writes"; }
 
 std::string HowToRetire(const std::string& cluster, const std::string& host) {

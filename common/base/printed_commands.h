@@ -30,6 +30,8 @@ std::string Abort(const std::string& id);
 std::string Close(const std::string& id);
 std::string Revert(const std::string& id);
 std::string RollbackOf(const std::string& id);
+std::string KeepWrites(const std::string& cluster);
+std::string GiveUpWrites(const std::string& rollback);
 
 std::string Log(const std::string& host, const std::string& project, const std::string& service,
                 int lines = 200);
@@ -40,7 +42,6 @@ std::string UpdateCluster(const std::string& cluster);
 std::string UpdateAgents(const std::vector<std::string>& hosts);
 std::string RevokeHost(const std::string& host);
 // Completes "If the host is gone for good, …".
-std::string KeepWrites(const std::string& cluster);
 std::string HowToRetire(const std::string& cluster, const std::string& host);
 
 }  // namespace drover::printed

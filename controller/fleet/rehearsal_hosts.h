@@ -53,13 +53,14 @@ struct RehearsalView {
   uint64_t full_copy_bytes = 0;  // with `error`: what RehearsalCopy::full_copy would copy
 };
 
+inline constexpr uint64_t kLongestNodeAnswer = uint64_t{16} << 20;
+
 struct NodeCall {
   std::string method, path, body;
   Millis timeout{};
   uint64_t offset = 0;  // if set, asks for the rest of the previous answer
+  uint64_t max_bytes = kLongestNodeAnswer;
 };
-
-inline constexpr uint64_t kLongestNodeAnswer = uint64_t{16} << 20;
 
 struct NodeAnswer {
   int status = 0;

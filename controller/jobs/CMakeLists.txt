@@ -54,11 +54,11 @@ drover_room(drover_jobs
 
 drover_room(drover_kept_writes
   SOURCES
-    kept_writes/documents.cc
     kept_writes/keep_plan.cc
     kept_writes/keep_run.cc
     kept_writes/retained_node.cc
     kept_writes/shard_choice.cc
     kept_writes/shard_copy.cc
+    kept_writes/shard_reader.cc
     kept_writes/target_index.cc
   DEPENDS drover_jobs)

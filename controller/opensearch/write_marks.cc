@@ -19,7 +19,7 @@ StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint chec
       const nlohmann::json state,
       AskJson(client, {.path = "/_cluster/state/metadata?filter_path=metadata.indices.*.primary_"
                                "terms,metadata.indices.*.settings.index.uuid,metadata.indices.*."
-                               "settings.index.creation_date"}));
+                               "settings.index.creation_date,metadata.indices.*.system"}));
   DROVER_ASSIGN_OR_RETURN(
       const nlohmann::json stats,
       AskJson(client,
@@ -32,6 +32,7 @@ StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint chec
   for (const auto& [name, index] : At(state, {"metadata", "indices"}).items()) {
     rollout::IndexMarks& mark = marks.indexes[name];
     mark.uuid = Text(At(index, {"settings", "index", "uuid"}));
+    mark.is_system = Truth(At(index, {"system"}));
     mark.created = Unsigned(At(index, {"settings", "index", "creation_date"}));
     for (size_t shard = 0; shard < At(index, {"primary_terms"}).size(); ++shard) {
       const std::string number = std::to_string(shard);

@@ -119,6 +119,13 @@ const std::vector<Room> kRooms = {
       "controller/driver/coordinator.h", "controller/fleet/fleet_admin.h",
       "controller/jobs/messages.h", "controller/api/advice/", "drover/control/", "google/",
       "grpc"}},
+    // It shares only the temporary nodes with rehearsals.
+    {"controller/jobs/kept_writes",
+     {"common/", "controller/model/", "controller/rollout/", "controller/store/",
+      "controller/opensearch/", "controller/driver/", "controller/fleet/",
+      "controller/jobs/parts.h", "controller/jobs/source.h",
+      "controller/jobs/reindex/reindex_fit.h", "controller/jobs/temporary_node/", "drover/control/",
+      "nlohmann/"}},
     {"controller/jobs",
      {"common/", "controller/model/", "controller/rollout/", "controller/store/",
       "controller/opensearch/", "controller/driver/", "controller/fleet/", "drover/control/",

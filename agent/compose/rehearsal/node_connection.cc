@@ -10,7 +10,7 @@ namespace drover::agent {
 namespace {
 
 constexpr uint64_t kAnswerPart = uint64_t{1} << 20;
-constexpr uint64_t kMaxAnswer = 16 * kAnswerPart;
+constexpr uint64_t kMaxAnswer = 128 * kAnswerPart;
 constexpr Millis kLongestCall{60'000};
 
 Status CheckCall(const v1::CallRehearsal& call) {

@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include <algorithm>
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 
 namespace drover::cli {
@@ -47,8 +49,11 @@ Lines RenderKeptWrites(const control::v1::KeepWritesResponse& ending, const std:
        Joined(undeleted, ", "));
   note("deleted on the newer version, but not deleted again", Joined(gone, ", "));
   note("not copied, because they belong to their version", Joined(system, ", "));
+  if (std::ranges::any_of(ending.indexes(), &control::v1::KeptIndex::can_retry))
+    note("If you can remove the cause, continue with", again);
   if (!ending.is_complete())
-    note("The retained data still has the rest. If you can remove the cause, continue with", again);
+    note("The retained data still has the rest. To give it up",
+         printed::GiveUpWrites(ending.rollback()));
   return out;
 }
 

@@ -111,7 +111,7 @@ void Gateway::CallRehearsal(const std::string& host, const std::string& id, cons
   out.set_method(call.method);
   out.set_path(call.path);
   out.set_body(call.body);
-  out.set_max_bytes(kLongestNodeAnswer);
+  out.set_max_bytes(call.max_bytes);
   out.set_offset(call.offset);
   *out.mutable_timeout() = ToDuration(call.timeout);
   Ask(host, std::move(query), call.timeout + kCallMargin,

@@ -12,7 +12,6 @@
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/identity.h"
-#include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/rollback/revert_plan.h"
 
 namespace drover::jobs {
@@ -71,9 +70,10 @@ Status PreviewChanges(opensearch::RestClient& live, const rollout::WriteMarks& m
   DROVER_ASSIGN_OR_RETURN(now.marks,
                           ReadWriteMarks(live, opensearch::Checkpoint::kLocal, &now.started));
   for (const auto& [name, changed] : ChooseShards(marks, {now})) {
-    if (!rollout::IsUserIndex(name) || changed.is_deleted) continue;
+    if (changed.is_system || changed.is_deleted) continue;
     DROVER_ASSIGN_OR_RETURN(const IndexDefinition index, ReadDefinition(live, name));
-    std::string why = WhyNotExact(index);
+    DROVER_ASSIGN_OR_RETURN(std::string why, WhyNotExact(live, index));
+    if (why.empty()) why = changed.gap;
     if (marks.indexes.contains(name) && marks.indexes.at(name).uuid != now.marks.indexes[name].uuid)
       why = "it was built again under the same name, or restored";
     if (!why.empty()) shown->add_notes(name + " cannot be kept: " + why);
@@ -208,7 +208,7 @@ StatusOr<std::set<std::string>> IndexesWithDeletions(
       has_restarted = has_restarted ||
                       index.shards[i].term > (is_restored ? before->second.shards[i].term : 0) + 1;
     }
-    if (rollout::IsUserIndex(name) &&
+    if (!IsSystemIndex(name, index) &&
         (has_restarted || deletions > (own_deletions.contains(name) ? own_deletions.at(name) : 0)))
       names.insert(name);
   }

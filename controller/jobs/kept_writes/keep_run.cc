@@ -8,13 +8,13 @@
 #include <utility>
 
 #include "common/base/words.h"
+#include "controller/jobs/kept_writes/not_kept.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
 #include "controller/jobs/temporary_node/failures.h"
 #include "controller/opensearch/http/cancel_scope.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
-#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::jobs {
 namespace {
@@ -47,11 +47,11 @@ class WriteKeeper {
     }
     std::map<std::string, ChangedIndex> changes = ChooseShards(plan_.marks, contents);
     for (auto& [name, changed] : changes) {
-      if (!rollout::IsUserIndex(name) || plan_.finished.contains(name)) changed.shards.clear();
+      if (changed.is_system || plan_.finished.contains(name)) changed.shards.clear();
       if (plan_.finished.contains(name)) continue;
       KeptIndex& result = results_[name];
       result.set_name(name);
-      result.set_is_system(!rollout::IsUserIndex(name));
+      result.set_is_system(changed.is_system);
       result.set_was_deleted(changed.is_deleted);
       if (!result.is_system()) result.set_reason(changed.gap);
     }
@@ -75,8 +75,8 @@ class WriteKeeper {
     node_.reset();
     open_node_ = node;
     tell_("Starting a temporary node on a copy of the retained data of " + source.name);
-    auto started = std::make_unique<RetainedNode>(parts_, source);
-    DROVER_RETURN_IF_ERROR(started->Start(wait_));
+    auto started = std::make_unique<RetainedNode>(parts_, source, wait_);
+    DROVER_RETURN_IF_ERROR(started->Start());
     node_ = std::move(started);
     return OkStatus();
   }
@@ -133,15 +133,16 @@ class WriteKeeper {
                          .retained = shard.retained,
                          .restored = plan_.restored.Of(name, shard.shard),
                          .go_on = [this, result](Millis delay) { return GoOn(*result, delay); }};
-    DROVER_ASSIGN_OR_RETURN(order.index, ReadDefinition(node_->client(), name));
+    DROVER_ASSIGN_OR_RETURN(order.index, OpenForReading(node_->client(), name));
     const auto backup = plan_.marks.indexes.find(name);
     DROVER_ASSIGN_OR_RETURN(
         order.target, PrepareTarget(*plan_.live, node_->client(), order.index,
                                     backup == plan_.marks.indexes.end() ? nullptr : &backup->second,
                                     plan_.version));
-    if (!order.target.missing_alias.empty()) result->set_reason(order.target.missing_alias);
+    for (const std::string& why : order.target.omissions) NoteNotKept(why, 0, false, result);
     targets_[name] = order.index.stream.empty() ? name : order.index.stream;
-    return CopyShard(node_->client(), *plan_.live, order, result);
+    return CopyShard(std::bind_front(&RetainedNode::Access, node_.get()), plan_.live, order,
+                     result);
   }
 
   void KeepShard(const std::string& name, const ChangedShard& shard) {
@@ -155,9 +156,7 @@ class WriteKeeper {
     const uint64_t changed =
         CountChanged(node_->client(), name, shard.shard, shard.backup.operations)
             .value_or(shard.retained.operations - shard.backup.operations);
-    result.set_not_kept(result.not_kept() + changed -
-                        std::min(changed, HandledDocuments(result) - before));
-    result.set_reason(Message(copied));
+    NoteNotKept(copied, changed - std::min(changed, HandledDocuments(result) - before), &result);
   }
 
   KeepWritesResponse Conclude() {

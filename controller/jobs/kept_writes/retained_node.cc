@@ -13,6 +13,9 @@ namespace drover::jobs {
 namespace {
 
 constexpr Millis kStartPoll{250};
+// OpenSearch accepts requests of 100 MB.
+constexpr uint64_t kLongestDocument = uint64_t{128} << 20;
+constexpr int kMostRestarts = 20;
 // It may have to pull an image, copy files that cannot be linked, and replay translogs.
 constexpr Millis kLongestStart = std::chrono::minutes(30);
 
@@ -63,10 +66,13 @@ StatusOr<RetainedSource> PlanRetainedSource(const rollout::Plan& revert,
   return source;
 }
 
-RetainedNode::RetainedNode(const Parts& parts, RetainedSource source)
+RetainedNode::RetainedNode(const Parts& parts, RetainedSource source,
+                           std::function<Status(Millis)> wait)
     : parts_(parts),
       source_(std::move(source)),
-      host_(std::make_shared<RehearsalHost>(*parts.rehearsal_hosts, source_.host, source_.id)) {}
+      wait_(std::move(wait)),
+      host_(std::make_shared<RehearsalHost>(*parts.rehearsal_hosts, source_.host, source_.id,
+                                            kLongestDocument)) {}
 
 RetainedNode::~RetainedNode() {
   if (const Status ended = host_->End(/*keep=*/false); !ended.ok())
@@ -74,27 +80,29 @@ RetainedNode::~RetainedNode() {
 }
 
 // Without that, the node would wait for the votes of the others.
-Status RetainedNode::Bootstrap(const std::function<Status(Millis)>& wait) {
-  DROVER_ASSIGN_OR_RETURN(fleet::RehearsalView view, host_->Start(source_.order));
+Status RetainedNode::Bootstrap(const std::function<Status(Millis)>& wait,
+                               fleet::RehearsalOrder* order) {
+  DROVER_ASSIGN_OR_RETURN(fleet::RehearsalView view, host_->Start(*order));
   while (view.state != fleet::RehearsalView::State::kEnded) {
     DROVER_RETURN_IF_ERROR(wait(kStartPoll));
     DROVER_ASSIGN_OR_RETURN(view, host_->Look());
   }
-  source_.order.copy->bootstrap_home.clear();
-  ++source_.order.round;
+  order->copy->bootstrap_home.clear();
+  ++order->round;
   return view.error.ok() && view.exit_code == 0 ? OkStatus() : WhyEnded(view);
 }
 
-Status RetainedNode::Start(const std::function<Status(Millis)>& wait) {
+Status RetainedNode::Start() {
   const auto until = std::chrono::steady_clock::now() + kLongestStart;
   const auto limited = [&](Millis delay) {
-    if (std::chrono::steady_clock::now() < until) return wait(delay);
+    if (std::chrono::steady_clock::now() < until) return wait_(delay);
     return Unavailable("its temporary node has not started within " +
                        FormatDuration(kLongestStart));
   };
   DROVER_RETURN_IF_ERROR(host_->End(/*keep=*/false));
-  if (!source_.order.copy->bootstrap_home.empty()) DROVER_RETURN_IF_ERROR(Bootstrap(limited));
-  DROVER_RETURN_IF_ERROR(host_->Start(source_.order).status());
+  fleet::RehearsalOrder order = source_.order;
+  if (!order.copy->bootstrap_home.empty()) DROVER_RETURN_IF_ERROR(Bootstrap(limited, &order));
+  DROVER_RETURN_IF_ERROR(host_->Start(order).status());
   rollout::ClusterSpec spec;
   spec.name = "the retained data of " + source_.name;
   spec.endpoints = {spec.name};
@@ -107,10 +115,17 @@ Status RetainedNode::Start(const std::function<Status(Millis)>& wait) {
     const auto confirmed = ConfirmedNode::Confirm(host_);
     if (confirmed.status().code() == StatusCode::kFailedPrecondition) return confirmed.status();
     if (!confirmed.ok()) continue;
-    client_ = std::make_unique<opensearch::RestClient>(spec, opensearch::RestOptions(), *confirmed);
+    client_ = std::make_shared<opensearch::RestClient>(spec, opensearch::RestOptions(), *confirmed);
     node.emplace(*client_);
   }
   return OkStatus();
+}
+
+StatusOr<std::shared_ptr<opensearch::RestClient>> RetainedNode::Access(bool has_failed) {
+  if (!has_failed || client_->Call({.path = "/"}).ok()) return client_;
+  if (++restarts_ > kMostRestarts) return Unavailable("its temporary node keeps ending");
+  DROVER_RETURN_IF_ERROR(Start());
+  return client_;
 }
 
 }  // namespace drover::jobs

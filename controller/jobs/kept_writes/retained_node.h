@@ -26,27 +26,31 @@ StatusOr<RetainedSource> PlanRetainedSource(const rollout::Plan& revert,
 
 class RetainedNode {
  public:
-  RetainedNode(const Parts& parts, RetainedSource source);
+  // `wait` sleeps, and an error of it ends a start.
+  RetainedNode(const Parts& parts, RetainedSource source, std::function<Status(Millis)> wait);
   RetainedNode(const RetainedNode&) = delete;
   RetainedNode& operator=(const RetainedNode&) = delete;
   // Removes the container and the copy.
   ~RetainedNode();
 
-  // Returns once every shard has started or failed. `wait` sleeps, and an error of it ends the
-  // start.
-  Status Start(const std::function<Status(Millis)>& wait);
+  // Returns once every shard has started or failed.
+  Status Start();
+  // As NodeAccess. A document that is too large for its heap ends the node.
+  StatusOr<std::shared_ptr<opensearch::RestClient>> Access(bool has_failed);
   // The host removes a node that is not used for some time.
   void KeepAlive() { host_->Look().IgnoreError(); }
 
   opensearch::RestClient& client() { return *client_; }
 
  private:
-  Status Bootstrap(const std::function<Status(Millis)>& wait);
+  Status Bootstrap(const std::function<Status(Millis)>& wait, fleet::RehearsalOrder* order);
 
   const Parts& parts_;
-  RetainedSource source_;
+  const RetainedSource source_;
+  const std::function<Status(Millis)> wait_;
   const std::shared_ptr<RehearsalHost> host_;
-  std::unique_ptr<opensearch::RestClient> client_;
+  std::shared_ptr<opensearch::RestClient> client_;
+  int restarts_ = 0;
 };
 
 }  // namespace drover::jobs

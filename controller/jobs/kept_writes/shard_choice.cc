@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <tuple>
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::jobs {
 namespace {
@@ -11,7 +12,7 @@ namespace {
 ChangedIndex ChangesOf(const std::string& name, const rollout::IndexMarks& index,
                        const rollout::IndexMarks* before,
                        const std::vector<RetainedContents>& nodes) {
-  ChangedIndex changed;
+  ChangedIndex changed{.is_system = IsSystemIndex(name, index)};
   for (size_t shard = 0; shard < index.shards.size(); ++shard) {
     std::optional<std::tuple<uint64_t, uint64_t, size_t>> newest;  // term, operations, node
     for (size_t node = 0; node < nodes.size(); ++node) {
@@ -39,6 +40,10 @@ ChangedIndex ChangesOf(const std::string& name, const rollout::IndexMarks& index
 
 }  // namespace
 
+bool IsSystemIndex(const std::string& name, const rollout::IndexMarks& index) {
+  return index.is_system || rollout::IsPluginIndex(name);
+}
+
 std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& backup,
                                                  const std::vector<RetainedContents>& nodes) {
   std::map<std::string, const rollout::IndexMarks*> latest;
@@ -54,7 +59,8 @@ std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& back
   }
   std::map<std::string, ChangedIndex> changes;
   for (const auto& [name, index] : backup.indexes) {
-    if (!latest.contains(name)) changes[name].is_deleted = true;
+    if (!latest.contains(name))
+      changes[name] = {.is_deleted = true, .is_system = IsSystemIndex(name, index)};
   }
   for (const auto& [name, index] : latest) {
     const auto before = backup.indexes.find(name);

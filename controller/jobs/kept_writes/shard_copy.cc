@@ -5,8 +5,9 @@
 #include <map>
 #include <utility>
 
-#include "controller/jobs/kept_writes/documents.h"
-#include "controller/jobs/rehearsal/generated_searches.h"
+#include <span>
+#include "controller/jobs/kept_writes/not_kept.h"
+#include "controller/opensearch/documents/bulk_writer.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/write_marks.h"
@@ -16,85 +17,42 @@ namespace {
 
 using nlohmann::json;
 using opensearch::At;
+using opensearch::Documents;
 using opensearch::Escape;
 using opensearch::RestClient;
-using Documents = std::vector<StoredDocument>;
-
-constexpr uint64_t kPageOperations = 2'000;
-constexpr size_t kPageBytes = size_t{4} << 20;
-constexpr Millis kBulkTimeout{75'000};
-constexpr Millis kFirstBackoff{500}, kLongestBackoff{64'000};
-
-json OperationsBetween(uint64_t from, uint64_t to) {
-  return {{"range", {{"_seq_no", {{"gte", from}, {"lt", to}}}}}};
-}
-
-// Reads one shard in pages of sequence numbers, which need no scroll.
-class PageReader {
- public:
-  PageReader(RestClient& client, const ShardCopyOrder& order, const std::string& options,
-             uint64_t from, bool with_source)
-      : client_(client),
-        path_("/" + Escape(order.index.name) +
-              "/_search?preference=_shards:" + std::to_string(order.shard) + "&" + options),
-        next_(from),
-        end_(with_source ? order.retained.operations : order.backup.operations),
-        with_source_(with_source) {}
-
-  // Empty at the end.
-  StatusOr<Documents> Next() {
-    while (next_ < end_) {
-      const uint64_t to = std::min(next_ + size_, end_);
-      StatusOr<Documents> page = SearchDocuments(
-          client_, path_,
-          {{"size", size_}, {"_source", with_source_}, {"query", OperationsBetween(next_, to)}});
-      // The answer may have been too long.
-      if (!page.ok() && size_ == 1) return page;
-      size_t bytes = page.ok() ? 0 : 2 * kPageBytes;
-      for (size_t i = 0; page.ok() && i < page->size(); ++i) bytes += (*page)[i].source.size();
-      if (bytes > kPageBytes) size_ = std::max<uint64_t>(size_ / 4, 1);
-      if (bytes < kPageBytes / 2) size_ = std::min(2 * size_, kPageOperations);
-      if (!page.ok()) continue;
-      next_ = to;
-      if (!page->empty()) return page;
-    }
-    return Documents();
-  }
-
- private:
-  RestClient& client_;
-  const std::string path_;
-  uint64_t next_, size_ = kPageOperations / 8;
-  const uint64_t end_;
-  const bool with_source_;
-};
+using opensearch::StoredDocument;
+using opensearch::WriteResult;
+using Results = std::vector<WriteResult>;
 
 class ShardCopier {
  public:
-  ShardCopier(RestClient& retained, RestClient& live, const ShardCopyOrder& order,
-              control::v1::KeptIndex* result)
-      : retained_(retained), live_(live), order_(order), result_(*result) {}
+  ShardCopier(const NodeAccess& retained, std::shared_ptr<RestClient> live,
+              const ShardCopyOrder& order, control::v1::KeptIndex* result)
+      : retained_(retained), live_(std::move(live)), order_(order), result_(*result) {}
 
   Status Run() {
-    const uint64_t mark = order_.backup.operations;
+    const uint64_t mark = order_.backup.operations, end = order_.retained.operations;
     if (order_.target.is_restored && mark > 0) DROVER_RETURN_IF_ERROR(FindBackupHistory());
-    PageReader reader(retained_, order_, WithoutPipeline(order_.index.settings), mark, true);
+    ShardReader reader(retained_,
+                       {order_.index.name, order_.index.settings, order_.shard, mark, end},
+                       /*with_source=*/true);
     uint64_t seen = 0;
     for (StatusOr<Documents> page = reader.Next(); !page.ok() || !page->empty();) {
       DROVER_RETURN_IF_ERROR(page.status());
-      auto next = std::async(std::launch::async, [&reader] { return reader.Next(); });
       seen += page->size();
+      if (const size_t unread =
+              std::erase_if(*page, [](const auto& one) { return one.source.empty(); }))
+        NoteNotKept("the retained data does not return them: " + reader.last_failure(), unread,
+                    false, &result_);
+      auto next = std::async(std::launch::async, [&reader] { return reader.Next(); });
       DROVER_RETURN_IF_ERROR(WritePage(*page));
       page = next.get();
     }
     // A deletion takes a sequence number too, and leaves no document with it.
-    return !history_.empty() && seen < order_.retained.operations - mark ? DeleteMissing()
-                                                                         : OkStatus();
+    return !history_.empty() && seen < end - mark ? DeleteMissing() : OkStatus();
   }
 
  private:
-  enum class Outcome : uint8_t { kDone, kConflict, kRejected };
-
   [[nodiscard]] bool IsOfBackup(const StoredDocument& present) const {
     return !history_.empty() && present.index == order_.index.name &&
            present.sequence < order_.backup.operations;
@@ -110,20 +68,21 @@ class ShardCopier {
     if (is_same && (restored.history.empty() || restored.operations >= backup.operations)) {
       history_ = now;
     } else {
-      result_.set_reason(
+      NoteNotKept(
           "Drover cannot tell which of its documents are from the backup, so it has copied no "
-          "update or deletion");
+          "update or deletion",
+          0, false, &result_);
     }
     return OkStatus();
   }
 
   StatusOr<std::string> ReadLiveHistory() {
-    return opensearch::ReadHistory(live_, {order_.index.name, order_.shard});
+    return opensearch::ReadHistory(*live_, {order_.index.name, order_.shard});
   }
 
   // The owner may have restored the index since the copy began.
-  StatusOr<std::vector<Outcome>> ChangeBackupDocuments(const std::vector<std::string>& actions) {
-    if (actions.empty()) return std::vector<Outcome>();
+  StatusOr<Results> ChangeBackupDocuments(const std::vector<std::string>& actions) {
+    if (actions.empty()) return Results();
     DROVER_ASSIGN_OR_RETURN(const std::string now, ReadLiveHistory());
     if (now != history_) return FailedPrecondition("it was replaced during the copy");
     return SendActions(actions);
@@ -136,55 +95,28 @@ class ShardCopier {
     if (document.routing) target["routing"] = *document.routing;
     if (present != nullptr)
       target.update({{"if_seq_no", present->sequence}, {"if_primary_term", present->term}});
-    return opensearch::Dump({{type, target}}) + "\n" +
-           (document.source.empty() ? "" : document.source + "\n");
+    return opensearch::BulkAction(type, target, document.source);
   }
 
-  // Counts the rejections. What gets a 429 or no answer is sent again, later each time.
-  StatusOr<std::vector<Outcome>> SendActions(const std::vector<std::string>& actions) {
-    std::vector<Outcome> outcomes(actions.size());
-    std::vector<size_t> open(actions.size());
-    for (size_t i = 0; i < open.size(); ++i) open[i] = i;
-    for (Millis delay{}; !open.empty(); delay = std::max(2 * delay, kFirstBackoff)) {
-      if (delay > kLongestBackoff)
-        return Unavailable("the cluster has taken no writes for two minutes");
-      DROVER_RETURN_IF_ERROR(order_.go_on(delay));
-      std::string lines;
-      for (const size_t i : open) lines += actions[i];
-      const StatusOr<json> answer = AskJson(
-          live_, {.method = "POST",
-                  .path = "/_bulk?pipeline=_none&filter_path=items.*.status,items.*.error.type",
-                  .body = lines,
-                  .timeout = kBulkTimeout});
-      if (answer.status().code() == StatusCode::kUnavailable) continue;
-      DROVER_RETURN_IF_ERROR(answer.status());
-      const json& items = At(*answer, {"items"});
-      if (items.size() != open.size()) return Internal("the cluster has not answered each write");
-      std::vector<size_t> again;
-      for (size_t i = 0; i < open.size(); ++i) {
-        const int64_t status = opensearch::Integer(At(items[i].front(), {"status"}));
-        if (status == 429 || status > 500) {
-          again.push_back(open[i]);
-        } else if (status == 409) {
-          outcomes[open[i]] = Outcome::kConflict;
-        } else if (status >= 300) {
-          outcomes[open[i]] = Outcome::kRejected;
-          result_.set_not_kept(result_.not_kept() + 1);
-          result_.set_reason("the cluster has rejected writes with " +
-                             opensearch::Text(At(items[i].front(), {"error", "type"})));
-        }
-      }
-      open = std::move(again);
+  // Counts the rejections.
+  StatusOr<Results> SendActions(const std::vector<std::string>& actions) {
+    DROVER_ASSIGN_OR_RETURN(Results results, WriteInBulk(*live_, actions, order_.go_on));
+    for (const WriteResult& one : results) {
+      if (!one.IsDone() && !one.IsConflict()) NoteRejected(one, &result_);
     }
-    return outcomes;
+    return results;
+  }
+
+  static uint64_t CountDone(const Results& results) {
+    return static_cast<uint64_t>(std::ranges::count_if(results, &WriteResult::IsDone));
   }
 
   // Returns how many took effect. In a conflict, a client was faster.
-  StatusOr<uint64_t> CountConflicts(StatusOr<std::vector<Outcome>> sent) {
-    DROVER_ASSIGN_OR_RETURN(const std::vector<Outcome> outcomes, std::move(sent));
-    result_.set_superseded(result_.superseded() +
-                           static_cast<uint64_t>(std::ranges::count(outcomes, Outcome::kConflict)));
-    return static_cast<uint64_t>(std::ranges::count(outcomes, Outcome::kDone));
+  StatusOr<uint64_t> CountConflicts(StatusOr<Results> sent) {
+    DROVER_ASSIGN_OR_RETURN(const Results results, std::move(sent));
+    result_.set_superseded(result_.superseded() + static_cast<uint64_t>(std::ranges::count_if(
+                                                      results, &WriteResult::IsConflict)));
+    return CountDone(results);
   }
 
   // By ID. Nothing for an index, where a conflict shows that a document is present.
@@ -193,87 +125,113 @@ class ShardCopier {
     if (order_.index.stream.empty()) return present;
     json ids = json::array();
     for (const StoredDocument& one : page) ids.push_back(one.id);
-    DROVER_ASSIGN_OR_RETURN(
-        Documents hits,
-        SearchDocuments(
-            live_, "/" + Escape(order_.index.stream) + "/_search?" + order_.target.search_options,
-            {{"size", 4 * page.size()}, {"query", {{"ids", {{"values", ids}}}}}}));
-    for (StoredDocument& hit : hits) {
-      if (hit.index == order_.index.name || !present.contains(hit.id)) present[hit.id] = hit;
-    }
-    return present;
-  }
-
-  void Compare(const StoredDocument& document, const std::optional<StoredDocument>& present,
-               std::vector<std::string>* updates) {
-    if (present && IsOfBackup(*present)) {
-      updates->push_back(Action("index", present->index, document, &*present));
-    } else if (present && present->source == document.source) {
-      result_.set_present(result_.present() + 1);
-    } else {
-      result_.set_superseded(result_.superseded() + 1);
+    opensearch::PageReader reader(*live_, order_.index.stream,
+                                  opensearch::WithoutPipeline(order_.target.settings),
+                                  {{"size", LargestPage(order_.target.settings)},
+                                   {"_source", false},
+                                   {"query", {{"ids", {{"values", ids}}}}}});
+    for (;;) {
+      DROVER_ASSIGN_OR_RETURN(const Documents hits, reader.NextDocuments());
+      if (hits.empty()) return present;
+      for (const StoredDocument& hit : hits) {
+        if (hit.index == order_.index.name || !present.contains(hit.id)) present[hit.id] = hit;
+      }
     }
   }
 
-  Status WritePage(const Documents& page) {
-    if (std::ranges::any_of(page, &std::string::empty, &StoredDocument::source))
-      return FailedPrecondition("a document has no _source");
-    const std::string& stream = order_.index.stream;
-    DROVER_ASSIGN_OR_RETURN(const auto in_stream, FindInStream(page));
-    std::vector<std::string> creations, updates;
-    for (const StoredDocument& one : page) {
-      if (in_stream.contains(one.id)) {
-        Compare(one, in_stream.at(one.id), &updates);
+  // `present` are in one live index, and have the IDs of `documents`. It only decides how they are
+  // counted, so one that cannot be read counts as different.
+  void CountUntouched(std::span<const StoredDocument> documents,
+                      std::span<const StoredDocument> present) {
+    const auto found = GetDocuments(*live_, present[0].index, present, /*with_source=*/true);
+    if (const size_t half = documents.size() / 2;
+        found.status().code() == StatusCode::kFailedPrecondition && half > 0) {
+      CountUntouched(documents.first(half), present.first(half));
+      CountUntouched(documents.subspan(half), present.subspan(half));
+      return;
+    }
+    for (size_t i = 0; i < documents.size(); ++i) {
+      const bool is_equal = found.ok() && (*found)[i] && (*found)[i]->source == documents[i].source;
+      is_equal ? result_.set_present(result_.present() + 1)
+               : result_.set_superseded(result_.superseded() + 1);
+    }
+  }
+
+  // The live cluster has the IDs of `documents`, or had them a moment ago.
+  Status Update(Documents documents, const std::vector<std::optional<StoredDocument>>& present) {
+    std::vector<std::string> updates;
+    std::map<std::string, std::pair<Documents, Documents>> untouched;  // by live index
+    for (size_t i = 0; i < documents.size(); ++i) {
+      if (!present[i]) {
+        result_.set_superseded(result_.superseded() + 1);
+      } else if (IsOfBackup(*present[i])) {
+        updates.push_back(Action("index", present[i]->index, documents[i], &*present[i]));
       } else {
-        creations.push_back(
-            Action("create", stream.empty() ? order_.index.name : stream, one, nullptr));
+        untouched[present[i]->index].first.push_back(std::move(documents[i]));
+        untouched[present[i]->index].second.push_back(*present[i]);
       }
     }
-    uint64_t created = 0;
-    if (stream.empty()) {
-      DROVER_ASSIGN_OR_RETURN(const std::vector<Outcome> outcomes, SendActions(creations));
-      created = static_cast<uint64_t>(std::ranges::count(outcomes, Outcome::kDone));
-      Documents conflicts;
-      for (size_t i = 0; i < page.size(); ++i) {
-        if (outcomes[i] == Outcome::kConflict) conflicts.push_back(page[i]);
-      }
-      DROVER_ASSIGN_OR_RETURN(const auto present,
-                              GetDocuments(live_, order_.index.name, conflicts, true));
-      for (size_t i = 0; i < conflicts.size(); ++i) Compare(conflicts[i], present[i], &updates);
-    } else {
-      DROVER_ASSIGN_OR_RETURN(created, CountConflicts(SendActions(creations)));
-    }
-    result_.set_created(result_.created() + created);
+    for (const auto& [index, both] : untouched) CountUntouched(both.first, both.second);
     DROVER_ASSIGN_OR_RETURN(const uint64_t updated, CountConflicts(ChangeBackupDocuments(updates)));
     result_.set_updated(result_.updated() + updated);
     return OkStatus();
   }
 
+  Status WritePage(Documents& page) {
+    const std::string& stream = order_.index.stream;
+    DROVER_ASSIGN_OR_RETURN(const auto in_stream, FindInStream(page));
+    std::vector<std::string> creations;
+    Documents conflicts;
+    std::vector<std::optional<StoredDocument>> present;
+    for (StoredDocument& one : page) {
+      if (in_stream.contains(one.id)) {
+        present.emplace_back(in_stream.at(one.id));
+        conflicts.push_back(std::move(one));
+      } else {
+        creations.push_back(
+            Action("create", stream.empty() ? order_.index.name : stream, one, nullptr));
+      }
+    }
+    DROVER_ASSIGN_OR_RETURN(const Results results, SendActions(creations));
+    result_.set_created(result_.created() + CountDone(results));
+    if (stream.empty()) {
+      for (size_t i = 0; i < page.size(); ++i) {
+        if (results[i].IsConflict()) conflicts.push_back(std::move(page[i]));
+      }
+      DROVER_ASSIGN_OR_RETURN(present, GetDocuments(*live_, order_.index.name, conflicts, false));
+    } else {
+      DROVER_RETURN_IF_ERROR(CountConflicts(results).status());
+    }
+    return Update(std::move(conflicts), present);
+  }
+
   // A document is deleted only if the retained shard has had its sequence number, and says that it
   // lacks its ID. So neither an outdated shard nor a read that breaks off deletes a wrong one.
   Status DeleteMissing() {
-    PageReader reader(live_, order_, order_.target.search_options, 0, false);
+    ShardReader reader(
+        [this](bool /*has_failed*/) { return live_; },
+        {order_.index.name, order_.target.settings, order_.shard, 0, order_.backup.operations},
+        /*with_source=*/false);
     for (;;) {
       DROVER_RETURN_IF_ERROR(order_.go_on(Millis(0)));
       DROVER_ASSIGN_OR_RETURN(Documents page, reader.Next());
       if (page.empty()) return OkStatus();
       std::erase_if(page, [this](const StoredDocument& one) { return !IsOfBackup(one); });
+      DROVER_ASSIGN_OR_RETURN(const auto retained, retained_(/*has_failed=*/false));
       DROVER_ASSIGN_OR_RETURN(const auto kept,
-                              GetDocuments(retained_, order_.index.name, page, false));
+                              GetDocuments(*retained, order_.index.name, page, false));
       std::vector<std::string> deletions;
       for (size_t i = 0; i < page.size(); ++i) {
         if (!kept[i]) deletions.push_back(Action("delete", page[i].index, page[i], &page[i]));
       }
       // A conflict is no news here: the search may not have seen an update of this copy yet.
-      DROVER_ASSIGN_OR_RETURN(const std::vector<Outcome> outcomes,
-                              ChangeBackupDocuments(deletions));
-      result_.set_deleted(result_.deleted() +
-                          static_cast<uint64_t>(std::ranges::count(outcomes, Outcome::kDone)));
+      DROVER_ASSIGN_OR_RETURN(const Results results, ChangeBackupDocuments(deletions));
+      result_.set_deleted(result_.deleted() + CountDone(results));
     }
   }
 
-  RestClient& retained_;
-  RestClient& live_;
+  const NodeAccess& retained_;
+  const std::shared_ptr<RestClient> live_;
   const ShardCopyOrder& order_;
   control::v1::KeptIndex& result_;
   std::string history_;  // of the live shard; empty unless it continues the backup
@@ -281,9 +239,9 @@ class ShardCopier {
 
 }  // namespace
 
-Status CopyShard(RestClient& retained, RestClient& live, const ShardCopyOrder& order,
-                 control::v1::KeptIndex* result) {
-  return ShardCopier(retained, live, order, result).Run();
+Status CopyShard(const NodeAccess& retained, std::shared_ptr<RestClient> live,
+                 const ShardCopyOrder& order, control::v1::KeptIndex* result) {
+  return ShardCopier(retained, std::move(live), order, result).Run();
 }
 
 StatusOr<uint64_t> CountChanged(RestClient& retained, const std::string& index, size_t shard,

@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "controller/jobs/kept_writes/target_index.h"
+#include "controller/jobs/kept_writes/shard_reader.h"
 #include "drover/control/v1/index.pb.h"
 
 namespace drover::jobs {
@@ -21,7 +21,7 @@ struct ShardCopyOrder {
 
 // Adds to the counts of `result`, also if it fails. It may be repeated at any point. It changes or
 // deletes only documents of the backup: those below its mark, in a history that continues it.
-Status CopyShard(opensearch::RestClient& retained, opensearch::RestClient& live,
+Status CopyShard(const NodeAccess& retained, std::shared_ptr<opensearch::RestClient> live,
                  const ShardCopyOrder& order, control::v1::KeptIndex* result);
 
 // The documents that were created or updated after the mark.

@@ -3,7 +3,7 @@
 #include <re2/re2.h>
 
 #include "common/base/words.h"
-#include "controller/jobs/rehearsal/generated_searches.h"
+#include "controller/jobs/kept_writes/not_kept.h"
 #include "controller/jobs/reindex/reindex_fit.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -18,6 +18,7 @@ using opensearch::RestClient;
 using opensearch::Text;
 
 constexpr Millis kDefineIndexTimeout{60'000};
+constexpr char kDerivedVectors[] = "index.knn.derived_source.enabled";
 
 Status ChangeDefinition(RestClient& live, const std::string& method, const std::string& path,
                         const json& body = {}) {
@@ -48,6 +49,47 @@ json MissingFields(const json& wanted, const json& present) {
     }
   }
   return missing;
+}
+
+// Adds `field`, or else each part of it that the cluster accepts. `wrap` makes a mapping of it.
+Status AddField(RestClient& live, const std::string& index, const std::string& name,
+                const json& field, const std::function<json(const json&)>& wrap,
+                std::vector<std::string>* rejected) {
+  const auto put = [&](const json& part) {
+    return ChangeDefinition(live, "PUT", "/" + Escape(index) + "/_mapping", wrap(part));
+  };
+  if (Status whole = put(field); whole.code() != StatusCode::kFailedPrecondition) return whole;
+  json own = field;
+  for (const char* kind : {"properties", "fields"}) own.erase(kind);
+  if (!name.empty() && (own == field || !put(own.empty() ? json{{"type", "object"}} : own).ok())) {
+    rejected->push_back(name);
+    // Its values stay in _source, and get no wrong dynamic mapping.
+    put({{"type", "object"}, {"enabled", false}}).IgnoreError();
+    return OkStatus();
+  }
+  for (const char* kind : {"properties", "fields"}) {
+    for (const auto& child : At(field, {kind}).items()) {
+      const auto wrap_child = [&](const json& part) {
+        json parent = own;
+        parent[kind][child.key()] = part;
+        return wrap(parent);
+      };
+      DROVER_RETURN_IF_ERROR(AddField(live, index, name + (name.empty() ? "" : ".") + child.key(),
+                                      child.value(), wrap_child, rejected));
+    }
+  }
+  return OkStatus();
+}
+
+Status AddMissingFields(RestClient& live, const IndexDefinition& retained,
+                        const IndexDefinition& target, std::vector<std::string>* omissions) {
+  const json fields = MissingFields(retained.mappings, target.mappings);
+  if (fields.is_null()) return OkStatus();
+  std::vector<std::string> rejected;
+  DROVER_RETURN_IF_ERROR(AddField(live, target.name, "", fields, std::identity(), &rejected));
+  if (!rejected.empty())
+    omissions->push_back("the cluster has rejected the mapping of " + NearestInWords(rejected, ""));
+  return OkStatus();
 }
 
 // By index.
@@ -110,23 +152,55 @@ StatusOr<std::string> AddAliases(RestClient& live, const IndexDefinition& retain
 }
 
 Status CreateIndex(RestClient& live, const IndexDefinition& retained,
-                   const rollout::Version& version) {
+                   const rollout::Version& version, std::vector<std::string>* omissions) {
   json body = {{"mappings", retained.mappings}, {"settings", json::object()}};
   for (const auto& [name, value] : retained.settings.items()) {
-    if (!opensearch::SettingStaysBehind(name, version)) body["settings"][name] = value;
+    if (!opensearch::IsSettingOfOneIndex(name)) body["settings"][name] = value;
   }
+  // 3.x gives it to each vector index, and 2.19 knows it as an experiment that changes vectors.
+  if (version.major < 3) body["settings"].erase(kDerivedVectors);
   DROVER_ASSIGN_OR_RETURN(const std::string alias, AddAliases(live, retained, &body));
   // A rollover also tells ISM that the previous index has had one.
   const std::string path =
       (alias.empty() ? "" : "/" + Escape(alias) + "/_rollover") + "/" + Escape(retained.name);
   for (;;) {
     Status created = ChangeDefinition(live, alias.empty() ? "PUT" : "POST", path, body);
+    if (created.code() != StatusCode::kFailedPrecondition) return created;
+    const std::string refusal = Message(created);
+    std::string setting;
+    for (const auto& one : body["settings"].items()) {
+      if (setting.empty() && refusal.find("[" + one.key() + "]") != std::string::npos)
+        setting = one.key();
+    }
     // The newer version gives each index settings that the older one lacks.
-    std::string unknown;
-    if (!RE2::PartialMatch(Message(created), R"(unknown setting \[([^\]]+)\])", &unknown) ||
-        body["settings"].erase(unknown) == 0)
+    if (RE2::PartialMatch(refusal, R"(unknown setting \[([^\]]+)\])", &setting)) {
+      if (body["settings"].erase(setting) == 0) return created;
+    } else if (!setting.empty()) {
+      body["settings"].erase(setting);
+      omissions->push_back("the cluster has rejected its setting " + setting);
+    } else if (body["mappings"].erase("properties") == 0) {  // they are added one by one
       return created;
+    }
   }
+}
+
+// k-NN 2.x returns byte and binary vectors in Base64, and hides the routing of hits until 3.3.2.
+StatusOr<std::string> WhyVectorsDiffer(RestClient& client, const IndexDefinition& index) {
+  if (!opensearch::Truth(At(index.settings, {kDerivedVectors}))) return "";
+  DROVER_ASSIGN_OR_RETURN(const auto nodes, ObserveNodes(client));
+  const auto is_older_than = [&nodes](const rollout::Version& fixed) {
+    return std::ranges::any_of(
+        nodes, [&](const auto& one) { return rollout::ParseVersion(one.version) < fixed; });
+  };
+  if (is_older_than({3, 0, 0}))
+    return std::string("2.x does not return its documents as they were written (") +
+           kDerivedVectors + ")";
+  if (!is_older_than({3, 3, 2})) return "";
+  DROVER_ASSIGN_OR_RETURN(
+      const json routed, AskJson(client, {.method = "POST",
+                                          .path = "/" + Escape(index.name) + "/_count",
+                                          .body = R"({"query":{"exists":{"field":"_routing"}}})"}));
+  return At(routed, {"count"}) == 0 ? "" : "before 3.3.2, k-NN hides the routing of its documents";
 }
 
 // Its write index, after creating the stream if it is missing.
@@ -158,18 +232,33 @@ StatusOr<IndexDefinition> ReadDefinition(RestClient& client, const std::string& 
                          At(one, {"mappings"}), At(one, {"aliases"})};
 }
 
-std::string WhyNotExact(const IndexDefinition& index) {
+StatusOr<IndexDefinition> OpenForReading(RestClient& node, const std::string& index) {
+  StatusOr<IndexDefinition> found = ReadDefinition(node, index);
+  if (found.ok() && !opensearch::Truth(At(found->settings, {"index.blocks.read"})) &&
+      !found->settings.contains("index.verified_before_close"))
+    return found;
+  const std::string path = "/" + Escape(index);
+  // Some blocks refuse every change but their own removal.
+  for (const std::string block : {"metadata", "read_only", "read_only_allow_delete", "read"})
+    ChangeDefinition(node, "PUT", path + "/_settings", {{"index.blocks." + block, false}})
+        .IgnoreError();
+  DROVER_RETURN_IF_ERROR(ChangeDefinition(node, "POST", path + "/_open"));
+  return found.ok() ? found : ReadDefinition(node, index);
+}
+
+StatusOr<std::string> WhyNotExact(RestClient& client, const IndexDefinition& index) {
   if (const std::string last = Text(At(index.settings, {"index.final_pipeline"}));
       !last.empty() && last != "_none")
     return "its final pipeline would run twice";
   json settings = index.settings;
   // A reindex replaces the index, and this copy only reads it.
-  for (const char* name : {"index.blocks.read_only", "index.blocks.read_only_allow_delete"})
-    settings.erase(name);
+  for (const char* name : {"read_only", "read_only_allow_delete", "read", "metadata"})
+    settings.erase(std::string("index.blocks.") + name);
   const std::vector<std::string> reasons = opensearch::WhyNotCopied(
       index.name, {{"settings", settings}, {"mappings", {{"_doc", index.mappings}}}}, {});
   // The advice that follows is for a reindex.
-  const std::string first = reasons.empty() ? "" : reasons.front();
+  if (reasons.empty()) return WhyVectorsDiffer(client, index);
+  const std::string& first = reasons.front();
   return first.substr(0, std::min(first.find(". "), first.find(", which reindexing")));
 }
 
@@ -177,30 +266,31 @@ StatusOr<TargetIndex> PrepareTarget(RestClient& live, RestClient& source,
                                     const IndexDefinition& retained,
                                     const rollout::IndexMarks* backup,
                                     const rollout::Version& version) {
-  if (const std::string why = WhyNotExact(retained); !why.empty()) return FailedPrecondition(why);
+  DROVER_ASSIGN_OR_RETURN(const std::string inexact, WhyNotExact(source, retained));
+  if (!inexact.empty()) return NeverCopied(inexact);
   StatusOr<IndexDefinition> target = ReadDefinition(live, retained.name);
   if (!target.ok() && target.status().code() != StatusCode::kNotFound) return target.status();
   // A restore from the snapshot changes the UUID, but not this date.
   const bool is_restored = target.ok() && CreationDate(*target) == CreationDate(retained);
   if (backup != nullptr && backup->uuid != Text(At(retained.settings, {"index.uuid"})))
-    return FailedPrecondition("it was built again under the same name, or restored");
+    return NeverCopied("it was built again under the same name, or restored");
   if (backup != nullptr && !is_restored)
-    return FailedPrecondition("it was deleted after the rollback, or is missing from the backup");
-  std::string missing_alias;
+    return NeverCopied("it was deleted after the rollback, or is missing from the backup");
+  std::vector<std::string> omissions;
   if (!retained.stream.empty()) {
     target = OpenStream(live, retained.stream);
   } else if (!target.ok()) {
     IndexDefinition wanted = retained;
-    DROVER_ASSIGN_OR_RETURN(missing_alias, DropMovedAliases(live, source, &wanted));
-    DROVER_RETURN_IF_ERROR(CreateIndex(live, wanted, version));
+    DROVER_ASSIGN_OR_RETURN(const std::string moved, DropMovedAliases(live, source, &wanted));
+    if (!moved.empty()) omissions.push_back(moved);
+    DROVER_RETURN_IF_ERROR(CreateIndex(live, wanted, version, &omissions));
     target = ReadDefinition(live, retained.name);
   }
   DROVER_RETURN_IF_ERROR(target.status());
-  if (const std::string why = WhyNotExact(*target); !why.empty()) return FailedPrecondition(why);
-  if (const json fields = MissingFields(retained.mappings, target->mappings); !fields.is_null())
-    DROVER_RETURN_IF_ERROR(
-        ChangeDefinition(live, "PUT", "/" + Escape(target->name) + "/_mapping", fields));
-  return TargetIndex{is_restored, WithoutPipeline(target->settings), missing_alias};
+  DROVER_ASSIGN_OR_RETURN(const std::string why, WhyNotExact(live, *target));
+  if (!why.empty()) return FailedPrecondition("in the restored cluster, " + why);
+  DROVER_RETURN_IF_ERROR(AddMissingFields(live, retained, *target, &omissions));
+  return TargetIndex{is_restored, target->settings, omissions};
 }
 
 }  // namespace drover::jobs

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include <vector>
 #include "controller/model/version.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/rollout/planning/inventory.h"
@@ -20,13 +21,16 @@ struct IndexDefinition {
 // NOT_FOUND if no index has that name.
 StatusOr<IndexDefinition> ReadDefinition(opensearch::RestClient& client, const std::string& index);
 
+// The same on a temporary node, where it also opens the index and lifts what blocks reads.
+StatusOr<IndexDefinition> OpenForReading(opensearch::RestClient& node, const std::string& index);
+
 // Why a copy of its documents would not be exact; empty if it would.
-std::string WhyNotExact(const IndexDefinition& index);
+StatusOr<std::string> WhyNotExact(opensearch::RestClient& client, const IndexDefinition& index);
 
 struct TargetIndex {
-  bool is_restored = false;  // the index of that name is the retained one, as the backup had it
-  std::string search_options = {};
-  std::string missing_alias = {};  // why it lacks one, and what to do
+  bool is_restored = false;      // the index of that name is the retained one, as the backup had it
+  nlohmann::json settings = {};  // flat
+  std::vector<std::string> omissions = {};  // what it lacks of the retained one, and why
 };
 
 // Afterwards the target exists, and has the fields of `retained`. `backup` has the marks of the

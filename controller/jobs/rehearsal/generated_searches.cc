@@ -209,8 +209,4 @@ bool IsRollup(const json& settings) {
          opensearch::Truth(At(settings, {"index.opendistro.rollup_index"}));
 }
 
-std::string WithoutPipeline(const json& settings) {
-  return settings.contains("index.search.default_pipeline") ? "search_pipeline=_none" : "";
-}
-
 }  // namespace drover::jobs

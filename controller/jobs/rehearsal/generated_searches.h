@@ -33,9 +33,6 @@ std::vector<Search> SearchesFor(const MappedField& field, const nlohmann::json& 
 
 // These two take the flat settings of an index. A rollup index returns no documents.
 bool IsRollup(const nlohmann::json& settings);
-// The parameter that bypasses its search pipeline, which may reject any other search than the
-// application's. Empty if it has none.
-std::string WithoutPipeline(const nlohmann::json& settings);
 
 }  // namespace drover::jobs
 

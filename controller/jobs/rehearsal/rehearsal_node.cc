@@ -7,6 +7,7 @@
 #include "controller/jobs/rehearsal/rehearsal.h"
 #include "controller/jobs/rehearsal/search_results.h"
 #include "controller/jobs/temporary_node/node_recovery.h"
+#include "controller/opensearch/documents/documents.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -187,7 +188,7 @@ class RestRehearsalNode final : public RehearsalNode {
     const RestRequest request{.method = "POST",
                               .path = path + "/_search?filter_path=_shards&size=" +
                                       (jobs::IsRollup(settings) ? "0&" : "1&") +
-                                      jobs::WithoutPipeline(settings),
+                                      WithoutPipeline(settings),
                               .body = R"({"query":{"match_all":{}}})",
                               .timeout = kLongest};
     const StatusOr<json> answer = Ask(request);

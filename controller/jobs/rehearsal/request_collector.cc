@@ -4,6 +4,7 @@
 
 #include "controller/jobs/rehearsal/generated_searches.h"
 #include "controller/jobs/rehearsal/search_results.h"
+#include "controller/opensearch/documents/documents.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/parse/json_access.h"
 
@@ -90,7 +91,7 @@ class IndexCollector {
     DROVER_ASSIGN_OR_RETURN(
         const json found, ReadFromNode(node_,
                                        "/" + Escape(index_) + "/_search?size=1&terminate_after=1&" +
-                                           WithoutPipeline(settings_),
+                                           opensearch::WithoutPipeline(settings_),
                                        {{"query", query}}));
     if (found.is_null()) Add({name, ""}, "no document could be read");
     const json& hits = At(found, {"hits", "hits"});
@@ -123,7 +124,7 @@ class IndexCollector {
 
   void Add(Search search, const std::string& problem = "") {
     search.target = Escape(index_);
-    search.parameters = WithoutPipeline(settings_);
+    search.parameters = opensearch::WithoutPipeline(settings_);
     kind_.searches.push_back({std::move(search), index_, problem});
   }
 

@@ -316,11 +316,11 @@ class RestReindexApi final : public ReindexApi {
     subject.documents = 2 * Unsigned(At(count, {"count"}));
     subject.page = PageSize(settings);
     if (!At(settings, {"index.search.default_pipeline"}).is_null()) {
-      subject.options += "&search_pipeline=_none";
+      subject.options += "search_pipeline=_none&";
     }
     // Replicas of segments may lag behind a refresh.
     if (Text(At(settings, {"index.replication.type"})) == "SEGMENT") {
-      subject.options += "&preference=_primary";
+      subject.options += "preference=_primary&";
     }
     proof_ = std::make_unique<ContentCheck>(
         subject, [this](const std::string& method, const std::string& path,

@@ -159,7 +159,10 @@ std::vector<std::string> WhyNotCopied(const std::string& index, const json& meta
 bool SettingStaysBehind(const std::string& name, const rollout::Version& version) {
   rollout::Version next;
   next.major = version.major + 1;
-  if (rollout::IndexSettingIsRemoved(name, next)) return true;
+  return rollout::IndexSettingIsRemoved(name, next) || IsSettingOfOneIndex(name);
+}
+
+bool IsSettingOfOneIndex(const std::string& name) {
   return std::any_of(std::begin(kStaysBehind), std::end(kStaysBehind), [&](const char* rule) {
     const std::string pattern = rule;
     if (!pattern.ends_with('*')) return name == pattern;

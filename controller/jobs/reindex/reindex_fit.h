@@ -21,6 +21,8 @@ std::vector<std::string> WhyNotCopied(const std::string& index, const nlohmann::
 // refuses it for a new one; `version` is the server's. Those that the next major version does not
 // know are among them.
 bool SettingStaysBehind(const std::string& name, const rollout::Version& version);
+// Those of them that no new index takes over, on any version.
+bool IsSettingOfOneIndex(const std::string& name);
 
 // The settings of an index that its temporary copy has otherwise, as they are to be again.
 rollout::IndexSettings SettingsToPutBack(const nlohmann::json& metadata);

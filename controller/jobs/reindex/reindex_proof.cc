@@ -13,7 +13,6 @@ namespace {
 using nlohmann::json;
 
 constexpr size_t kFieldsAtOnce = 200;
-constexpr char kKeepSearch[] = "5m";  // from one page to the next
 
 // FNV-1a with a last mixing, so that sums of it tell as much as single values.
 uint64_t Hash(const std::string& text, uint64_t seed) {
@@ -70,20 +69,11 @@ std::vector<SearchedField> SearchedFields(const json& mapping) {
   return fields;
 }
 
-ContentCheck::ContentCheck(Subject subject, AskFunction ask)
+ContentCheck::ContentCheck(Subject subject, SendSearch ask)
     : subject_(std::move(subject)), ask_(std::move(ask)), page_(subject_.page) {}
 
-ContentCheck::~ContentCheck() { EndSearch(); }
-
-void ContentCheck::EndSearch() {
-  if (scroll_.empty()) return;
-  // The cluster forgets it by itself after a while.
-  (void)ask_("DELETE", "/_search/scroll", Dump({{"scroll_id", scroll_}}));
-  scroll_.clear();
-}
-
 void ContentCheck::BeginAnew() {
-  EndSearch();
+  reader_.reset();
   sums_ = {};
   side_ = next_field_ = 0;
   // Documents may be so large that a page of them is more than an answer may be.
@@ -93,25 +83,11 @@ void ContentCheck::BeginAnew() {
 // True once both are read.
 StatusOr<bool> ContentCheck::ReadPage() {
   const std::string& index = side_ == 0 ? subject_.index : subject_.copy;
-  StatusOr<json> page = json();
-  if (scroll_.empty()) {
-    page = ask_("POST",
-                "/" + Escape(index) + "/_search?allow_partial_search_results=false&scroll=" +
-                    kKeepSearch + subject_.options,
-                Dump({{"size", page_}, {"version", true}, {"sort", {"_doc"}}}));
-  } else {
-    page = ask_("POST", "/_search/scroll", Dump({{"scroll", kKeepSearch}, {"scroll_id", scroll_}}));
-  }
-  if (!page.ok()) return page.status();
-  scroll_ = Text(At(*page, {"_scroll_id"}));
-  const json& hits = At(*page, {"hits", "hits"});
-  if (Unsigned(At(*page, {"_shards", "failed"})) > 0 || Truth(At(*page, {"timed_out"})) ||
-      !hits.is_array()) {
-    return Unavailable("not every shard of " + index + " could be read");
-  }
+  if (!reader_) reader_.emplace(ask_, index, subject_.options, json{{"size", page_}});
+  DROVER_ASSIGN_OR_RETURN(const json hits, reader_->Next());
   for (const json& hit : hits) sums_.at(side_).Add(hit);
   if (!hits.empty()) return false;
-  EndSearch();
+  reader_.reset();
   return ++side_ == 2;
 }
 

@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/jobs/reindex/reindex.h"
+#include "controller/opensearch/documents/page_reader.h"
 
 namespace drover::opensearch {
 
@@ -39,21 +40,15 @@ std::vector<SearchedField> SearchedFields(const nlohmann::json& mapping);
 
 class ContentCheck {
  public:
-  // Sends a request that must not be sent twice; the body is JSON lines where it is not an object.
-  using AskFunction = std::function<StatusOr<nlohmann::json>(
-      const std::string& method, const std::string& path, const std::string& body)>;
-
   struct Subject {
     std::string index, copy;
     std::vector<SearchedField> fields;
     uint64_t documents = 0;  // of both together
     uint64_t page = 1'000;
-    std::string options;  // of each search: "&name=value"
+    std::string options;  // of each search: "name=value&"
   };
 
-  ContentCheck(Subject subject, AskFunction ask);
-  // Gives back what the cluster keeps of a search that has not ended.
-  ~ContentCheck();
+  ContentCheck(Subject subject, SendSearch ask);
   ContentCheck(const ContentCheck&) = delete;
   ContentCheck& operator=(const ContentCheck&) = delete;
 
@@ -65,15 +60,14 @@ class ContentCheck {
   StatusOr<bool> ReadPage();
   StatusOr<bool> CompareFields();
   StatusOr<std::vector<std::string>> Find(const std::string& index, size_t begin, size_t end);
-  void EndSearch();
   void BeginAnew();
 
   const Subject subject_;
-  const AskFunction ask_;
+  const SendSearch ask_;
   uint64_t page_;
   std::array<DocumentSum, 2> sums_;  // of the index and of the copy
   size_t side_ = 0;                  // that is read; 2: both are
-  std::string scroll_;
+  std::optional<PageReader> reader_;
   size_t next_field_ = 0;
   std::string difference_;
 };

@@ -1,7 +1,7 @@
 #include "controller/jobs/temporary_node/node_plan.h"
 
 #include "common/base/words.h"
-#include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
 

@@ -64,7 +64,8 @@ Status RehearsalHost::End(bool keep) {
 }
 
 StatusOr<opensearch::WireAnswer> RehearsalHost::Send(const opensearch::WireRequest& request) {
-  fleet::NodeCall call{request.method, request.path, request.body, request.timeout};
+  fleet::NodeCall call{request.method, request.path, request.body, request.timeout, 0,
+                       longest_answer_};
   for (std::string body;; call.offset = body.size()) {
     DROVER_ASSIGN_OR_RETURN(const fleet::NodeAnswer part,
                             driver::AwaitAgent<fleet::NodeAnswer>(kHostTimeout, [&](auto done) {
@@ -72,7 +73,7 @@ StatusOr<opensearch::WireAnswer> RehearsalHost::Send(const opensearch::WireReque
                             }));
     body += part.body;
     if (!part.more) return opensearch::WireAnswer{part.status, std::move(body)};
-    if (part.body.empty() || body.size() >= fleet::kLongestNodeAnswer)
+    if (part.body.empty() || body.size() >= longest_answer_)
       return Internal("host " + host_ + ": its agent sends an answer without an end");
   }
 }

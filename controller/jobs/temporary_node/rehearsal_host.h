@@ -25,8 +25,12 @@ Status AskHost(fleet::Agents& agents, const std::string& host, const std::string
 // Thread safe. `hosts` must outlive it.
 class RehearsalHost final {
  public:
-  RehearsalHost(fleet::RehearsalHosts& hosts, std::string host, std::string id)
-      : hosts_(hosts), host_(std::move(host)), id_(std::move(id)) {}
+  RehearsalHost(fleet::RehearsalHosts& hosts, std::string host, std::string id,
+                uint64_t longest_answer = fleet::kLongestNodeAnswer)
+      : hosts_(hosts),
+        host_(std::move(host)),
+        id_(std::move(id)),
+        longest_answer_(longest_answer) {}
 
   StatusOr<fleet::RehearsalView> Start(const fleet::RehearsalOrder& order);
   StatusOr<fleet::RehearsalView> Look();
@@ -39,6 +43,7 @@ class RehearsalHost final {
 
   fleet::RehearsalHosts& hosts_;
   const std::string host_, id_;
+  const uint64_t longest_answer_;
   std::atomic<int> starts_ = 0;
 };
 

@@ -9,6 +9,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "controller/opensearch/documents/bulk_writer.h"
+#include "controller/opensearch/documents/page_reader.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -26,7 +28,7 @@ constexpr Millis kWriteTimeout{75'000};
 constexpr Millis kLongestHeldRequest{120'000};
 constexpr int kSavedPageSize = 200;
 constexpr int kMostSavingPasses = 5;
-constexpr long kIndexNotFound = 404, kVersionConflict = 409, kTooManyRequests = 429;
+constexpr long kIndexNotFound = 404;
 
 StatusOr<json> SendJson(RestClient& client, const std::string& method, const std::string& path,
                         const json& body = {}) {
@@ -39,46 +41,25 @@ StatusOr<json> SendJson(RestClient& client, const std::string& method, const std
 // Returns how many documents it has passed to `take`.
 StatusOr<uint64_t> ForEachPage(RestClient& client, const std::string& index,
                                const std::function<Status(const json& hits)>& take) {
-  const std::string path = "/" + Escape(index);
-  DROVER_RETURN_IF_ERROR(SendJson(client, "POST", path + "/_refresh").status());
-  StatusOr<json> page =
-      SendJson(client, "POST", path + "/_search?scroll=5m&allow_partial_search_results=false",
-               {{"size", kSavedPageSize}, {"sort", json::array({"_doc"})}});
+  DROVER_RETURN_IF_ERROR(SendJson(client, "POST", "/" + Escape(index) + "/_refresh").status());
+  const auto send = [&client](const auto& method, const auto& path, const auto& body) {
+    return AskJson(client, {method, path, body, kWriteTimeout});
+  };
+  PageReader reader(send, index, "", {{"size", kSavedPageSize}});
   for (uint64_t count = 0;;) {
-    DROVER_RETURN_IF_ERROR(page.status());
-    const json& hits = At(*page, {"hits", "hits"});
-    const json scroll = {{"scroll_id", At(*page, {"_scroll_id"})}};
-    Status status = hits.empty() ? OkStatus() : take(hits);
-    // A page is skipped if its answer was lost.
-    if (hits.empty() && count != Unsigned(At(*page, {"hits", "total", "value"})))
-      status = Unavailable("the search of index " + index + " broke off");
-    if (hits.empty() || !status.ok()) {
-      SendJson(client, "DELETE", "/_search/scroll", scroll).IgnoreError();
-      return status.ok() ? StatusOr<uint64_t>(count) : status;
-    }
+    DROVER_ASSIGN_OR_RETURN(const json hits, reader.Next());
+    if (hits.empty()) return count;
+    DROVER_RETURN_IF_ERROR(take(hits));
     count += hits.size();
-    page = SendJson(client, "POST", "/_search/scroll?scroll=5m", scroll);
   }
 }
 
-// The result of each item. UNAVAILABLE if one of them has to be sent again.
-StatusOr<std::vector<json>> SendBulk(RestClient& client, const std::string& lines) {
-  if (lines.empty()) return std::vector<json>();
-  DROVER_ASSIGN_OR_RETURN(
-      const json answer,
-      AskJson(client,
-              {.method = "POST", .path = "/_bulk", .body = lines, .timeout = kWriteTimeout}));
-  std::vector<json> results;
-  for (const json& item : At(answer, {"items"})) {
-    const json& result = results.emplace_back(item.front());
-    if (const int64_t status = Integer(At(result, {"status"}));
-        status == kTooManyRequests || status > 500) {
-      return Unavailable("index " + Text(At(result, {"_index"})) +
-                         " takes no writes now: " + Text(At(result, {"error", "type"})));
-    }
-  }
-  if (results.size() * 2 == static_cast<size_t>(std::ranges::count(lines, '\n'))) return results;
-  return Unavailable("the cluster has not answered each item of a bulk request");
+// The rollout repeats the whole step, so this does not wait.
+StatusOr<std::vector<WriteResult>> SendBulk(RestClient& client,
+                                            const std::vector<std::string>& actions) {
+  return WriteInBulk(client, actions, [](Millis delay) {
+    return delay == Millis(0) ? OkStatus() : Unavailable("the cluster takes no writes now");
+  });
 }
 
 Status CreateSavedWritesIndex(RestClient& client, const std::string& index) {
@@ -117,9 +98,9 @@ StatusOr<std::vector<json>> BlockAndCount(RestClient& client, const std::string&
 // `described` is the index as GET /INDEX has it.
 Status SavePage(RestClient& client, const std::string& saved, const json& described,
                 const json& hits) {
-  const json& settings = At(described, {"settings", "index"});
   const std::string stream = Text(At(described, {"data_stream"}));
-  std::string lines, write_alias;
+  std::vector<std::string> lines;
+  std::string write_alias;
   for (const auto& [name, alias] : At(described, {"aliases"}).items()) {
     if (Truth(At(alias, {"is_write_index"}))) write_alias = name;
   }
@@ -128,19 +109,16 @@ Status SavePage(RestClient& client, const std::string& saved, const json& descri
     json target = {{"_index", stream.empty() ? At(hit, {"_index"}) : json(stream)},
                    {"_id", At(hit, {"_id"})}};
     if (hit.contains("_routing")) target["routing"] = hit["_routing"];
-    // A pipeline must not run twice.
-    if (settings.contains("default_pipeline")) target["pipeline"] = "_none";
     // The document's own ID can have the longest length that is allowed.
     const std::string id = std::to_string(std::hash<std::string>()(Dump(target))) + "-" +
                            Text(At(hit, {"_id"})).substr(0, 100);
-    lines +=
-        Dump({{"index", {{"_index", saved}, {"_id", id}}}}) + "\n" +
-        Dump({{"target", target}, {"write_alias", write_alias}, {"document", hit["_source"]}}) +
-        "\n";
+    lines.push_back(BulkAction(
+        "index", {{"_index", saved}, {"_id", id}},
+        Dump({{"target", target}, {"write_alias", write_alias}, {"document", hit["_source"]}})));
   }
-  DROVER_ASSIGN_OR_RETURN(const std::vector<json> results, SendBulk(client, lines));
-  for (const json& result : results) {
-    if (result.contains("error")) return FailedPrecondition(Text(At(result, {"error", "type"})));
+  DROVER_ASSIGN_OR_RETURN(const auto results, SendBulk(client, lines));
+  for (const WriteResult& result : results) {
+    if (!result.IsDone()) return FailedPrecondition(result.error);
   }
   return OkStatus();
 }
@@ -179,25 +157,22 @@ class SavedWriter {
       : client_(client), marks_(marks) {}
 
   Status WritePage(const json& hits) {
-    std::string lines;
+    std::vector<std::string> lines, updates;
     for (const json& hit : hits) {
       DROVER_ASSIGN_OR_RETURN(const json target, TargetOf(At(hit, {"_source"})));
-      lines += Dump({{"create", target}}) + "\n" + Dump(At(hit, {"_source", "document"})) + "\n";
+      lines.push_back(BulkAction("create", target, Dump(At(hit, {"_source", "document"}))));
     }
-    DROVER_ASSIGN_OR_RETURN(const std::vector<json> results, SendBulk(client_, lines));
-    std::string updates;
+    DROVER_ASSIGN_OR_RETURN(const auto results, SendBulk(client_, lines));
     for (size_t i = 0; i < results.size(); ++i) {
-      if (Integer(At(results[i], {"status"})) != kVersionConflict) {
-        NoteResult(results[i]);
-        continue;
-      }
+      NoteResult(results[i]);
+      if (!results[i].IsConflict()) continue;
       DROVER_ASSIGN_OR_RETURN(const std::string update, UpdateOf(hits[i]["_source"], results[i]));
-      updates += update;
+      if (!update.empty()) updates.push_back(update);
     }
-    DROVER_ASSIGN_OR_RETURN(const std::vector<json> updated, SendBulk(client_, updates));
-    for (const json& result : updated) {
+    DROVER_ASSIGN_OR_RETURN(const auto updated, SendBulk(client_, updates));
+    for (const WriteResult& result : updated) {
       NoteResult(result);
-      if (Text(At(result, {"result"})) == "updated") ++merged_;
+      if (result.result == "updated") ++merged_;
     }
     return OkStatus();
   }
@@ -222,17 +197,15 @@ class SavedWriter {
     return target;
   }
 
-  // The reason of an error can quote the document, so only its type is kept.
-  void NoteResult(const json& result) {
-    if (!result.contains("error") || Integer(At(result, {"status"})) == kVersionConflict) return;
-    if (rejected_++ == 0)
-      first_reason_ = Text(At(result, {"error", "type"})) + " of " + Text(At(result, {"_index"}));
+  void NoteResult(const WriteResult& result) {
+    if (result.IsDone() || result.IsConflict()) return;
+    if (rejected_++ == 0) first_reason_ = result.error + " of " + result.index;
   }
 
   // The index has a document of that ID. The snapshot's is merged, because the client may have sent
   // only a part. One at or above the mark may have been written since the restore, and stays.
-  StatusOr<std::string> UpdateOf(const json& saved, const json& conflict) {
-    const std::string index = Text(At(conflict, {"_index"}));
+  StatusOr<std::string> UpdateOf(const json& saved, const WriteResult& conflict) {
+    const std::string& index = conflict.index;
     if (index.starts_with(".ds-")) return "";  // a data stream would have refused it too
     json target = At(saved, {"target"});
     target["_index"] = index;
@@ -243,14 +216,14 @@ class SavedWriter {
     if (present.contains("error")) return Unavailable("index " + index + " cannot be read now");
     if (!Truth(At(present, {"found"})) || At(present, {"_source"}) == At(saved, {"document"}))
       return "";
-    const rollout::ShardMark mark = marks_.Of(index, Unsigned(At(conflict, {"error", "shard"})));
+    const rollout::ShardMark mark = marks_.Of(index, conflict.shard);
     if (Unsigned(At(present, {"_seq_no"})) >= mark.operations) {
       if (rejected_++ == 0) first_reason_ = "a possibly newer document of its ID in " + index;
       return "";
     }
     target["if_seq_no"] = At(present, {"_seq_no"});
     target["if_primary_term"] = At(present, {"_primary_term"});
-    return Dump({{"update", target}}) + "\n" + Dump({{"doc", At(saved, {"document"})}}) + "\n";
+    return BulkAction("update", target, Dump({{"doc", At(saved, {"document"})}}));
   }
 
   RestClient& client_;

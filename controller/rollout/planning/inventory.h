@@ -47,6 +47,7 @@ struct IndexMarks {
   std::string uuid = {};
   uint64_t created = 0;  // in Unix milliseconds
   std::vector<ShardMark> shards = {};
+  bool is_system = false;  // a plugin has registered its name
   bool operator==(const IndexMarks&) const = default;
 };
 

@@ -3,13 +3,14 @@
 
 #include <deque>
 
-#include "controller/jobs/kept_writes/documents.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
+#include "controller/opensearch/documents/documents.h"
 
 namespace drover::jobs {
 namespace {
 
+using opensearch::CutOutSources;
 using opensearch::WireAnswer;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -106,19 +107,22 @@ class ShardCopyTest : public ::testing::Test {
            R"(},"hits":[)" + hits + "]}}";
   }
   static std::string Item(int status) {
-    return R"({"items":[{"x":{"status":)" + std::to_string(status) + "}}]}";
+    return R"({"items":[{"x":{"status":)" + std::to_string(status) +
+           (status < 300 ? "" : R"(,"error":{"type":"refused"})") + "}}]}";
   }
 
   // The backup had 10 operations in term 1, and the retained shard has one more.
   Status Copy() {
     rollout::ClusterSpec spec;
     spec.endpoints = {"node"};
-    opensearch::RestClient retained(spec, {}, retained_), live(spec, {}, live_);
+    const auto connect = [&spec](const std::shared_ptr<ScriptedNode>& node) {
+      return std::make_shared<opensearch::RestClient>(spec, opensearch::RestOptions(), node);
+    };
     const auto go_on = [this](Millis delay) {
       waited_ += delay;
       return OkStatus();
     };
-    return CopyShard(retained, live,
+    return CopyShard([&](bool /*has_failed*/) { return connect(retained_); }, connect(live_),
                      {{"logs", "", {}, {}, {}}, {true}, 0, {10, 1, "h"}, {11, 2, "h"}, {}, go_on},
                      &result_);
   }

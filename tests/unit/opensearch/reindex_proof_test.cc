@@ -127,8 +127,9 @@ class ContentCheckTest : public ::testing::Test {
     json hits = json::array();
     for (; next_ < all.size() && hits.size() < page_; ++next_) hits.push_back(all[next_]);
     largest_seen_ = std::max(largest_seen_, hits.size());
-    return json{
-        {"_scroll_id", "s"}, {"hits", {{"hits", hits}}}, {"_shards", {{"failed", failed_}}}};
+    return json{{"_scroll_id", "s"},
+                {"hits", {{"total", {{"value", all.size()}}}, {"hits", hits}}},
+                {"_shards", {{"failed", failed_}}}};
   }
   json Found(bool copy) const {
     const json total = {{"hits", {{"total", {{"value", copy ? found_in_copy_ : 5}}}}}};

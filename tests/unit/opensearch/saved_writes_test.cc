@@ -33,7 +33,8 @@ class SavedWritesTest : public ::testing::Test {
       return {200, stats.dump()};
     }
     if (line.ends_with("/_search"))
-      return {200, R"({"hits": {"hits": [{"_index": "logs", "_id": "1",
+      return {200, R"({"hits": {"total": {"value": )" + std::to_string(total) +
+                       R"(}, "hits": [{"_index": "logs", "_id": "1",
       "_source": {"target": {"_index": "logs", "_id": "1"}, "document": {"n": 1}}}]}})"};
     if (line == "POST /_search/scroll")
       return {200, json({{"hits", {{"total", {{"value", total}}}}}}).dump()};

@@ -198,6 +198,27 @@ bool IsPluginLog(const std::string& index) {
   return index.starts_with("security-auditlog-") || index.starts_with("top_queries-");
 }
 
+bool IsPluginIndex(const std::string& index) {
+  static constexpr const char* kPrefixes[] = {".asynchronous-search",
+                                              ".dashboards",
+                                              ".geospatial-",
+                                              ".kibana",
+                                              ".ltrstore",
+                                              ".opendistro",
+                                              ".opensearch",
+                                              ".plugins-",
+                                              ".ql-",
+                                              ".query_execution_",
+                                              ".replication-metadata-store",
+                                              ".scheduler",
+                                              ".searchguard",
+                                              ".wazuh",
+                                              "drover-saved-"};
+  return IsPluginLog(index) || index == ".tasks" ||
+         std::ranges::any_of(kPrefixes,
+                             [&index](const char* one) { return index.starts_with(one); });
+}
+
 bool IsUserIndex(const std::string& index) {
   return index.starts_with(".") ? index.starts_with(".ds-") : !IsPluginLog(index);
 }

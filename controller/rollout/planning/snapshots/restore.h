@@ -32,6 +32,9 @@ Status CheckWhole(const SnapshotView& snapshot);
 
 // What plugins log by the day and write again at once where it is deleted.
 bool IsPluginLog(const std::string& index);
+// Whether OpenSearch, Dashboards, a known plugin or Drover gives its own indexes such names. Of a
+// name that begins with a dot, IsUserIndex presumes that.
+bool IsPluginIndex(const std::string& index);
 // Neither a system index nor a plugin's log.
 bool IsUserIndex(const std::string& index);
 

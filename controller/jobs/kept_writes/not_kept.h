@@ -1,0 +1,37 @@
+// Records why some writes to an index were not kept, and whether another attempt can keep them.
+#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_NOT_KEPT_H_
+#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_NOT_KEPT_H_
+
+#include <string>
+
+#include "controller/opensearch/documents/bulk_writer.h"
+#include "drover/control/v1/index.pb.h"
+
+namespace drover::jobs {
+
+// The error for a cause that no later attempt can remove.
+inline Status NeverCopied(const std::string& why) { return Unimplemented(why); }
+
+inline void NoteNotKept(const std::string& why, uint64_t documents, bool can_retry,
+                        control::v1::KeptIndex* index) {
+  constexpr size_t kLongestReason = 1'000;
+  index->set_not_kept(index->not_kept() + documents);
+  if (can_retry) index->set_can_retry(true);
+  std::string& reason = *index->mutable_reason();
+  if (reason.size() < kLongestReason && reason.find(why) == std::string::npos)
+    reason += (reason.empty() ? "" : "; ") + why;
+}
+
+inline void NoteNotKept(const Status& error, uint64_t documents, control::v1::KeptIndex* index) {
+  NoteNotKept(Message(error), documents, error.code() != StatusCode::kUnimplemented, index);
+}
+
+// The owner can lift a block, open an index or allow larger requests, but change no mapping.
+inline void NoteRejected(const opensearch::WriteResult& write, control::v1::KeptIndex* index) {
+  NoteNotKept("the cluster has rejected writes with " + write.error, 1,
+              write.status != 400 || write.error == "index_closed_exception", index);
+}
+
+}  // namespace drover::jobs
+
+#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_NOT_KEPT_H_

@@ -1,0 +1,91 @@
+#include "controller/jobs/kept_writes/shard_reader.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "controller/opensearch/parse/json_access.h"
+
+namespace drover::jobs {
+namespace {
+
+using opensearch::Documents;
+
+constexpr uint64_t kFirstWindow = 32, kLargestWindow = 4'000;
+constexpr size_t kWindowBytes = size_t{4} << 20;
+
+}  // namespace
+
+uint64_t LargestPage(const nlohmann::json& settings) {
+  const uint64_t limit =
+      opensearch::Unsigned(opensearch::At(settings, {"index.max_result_window"}));
+  return limit == 0 ? kLargestWindow : std::min(limit, kLargestWindow);
+}
+
+nlohmann::json OperationsBetween(uint64_t from, uint64_t to) {
+  return {{"range", {{"_seq_no", {{"gte", from}, {"lt", to}}}}}};
+}
+
+ShardReader::ShardReader(NodeAccess node, ShardRange range, bool with_source)
+    : node_(std::move(node)),
+      range_(std::move(range)),
+      with_source_(with_source),
+      largest_(LargestPage(range_.settings)),
+      window_(with_source ? std::min(kFirstWindow, largest_) : largest_) {}
+
+StatusOr<Documents> ShardReader::ReadWindow(uint64_t to, bool with_source) {
+  DROVER_ASSIGN_OR_RETURN(const auto client, node_(/*has_failed=*/false));
+  opensearch::PageReader reader(*client, range_.index,
+                                "preference=_shards:" + std::to_string(range_.shard) + "&" +
+                                    opensearch::WithoutPipeline(range_.settings),
+                                {{"size", largest_},
+                                 {"_source", with_source},
+                                 {"query", OperationsBetween(range_.from, to)}});
+  for (Documents all;;) {
+    DROVER_ASSIGN_OR_RETURN(Documents page, reader.NextDocuments());
+    if (page.empty()) return all;
+    std::ranges::move(page, std::back_inserter(all));
+  }
+}
+
+StatusOr<Documents> ShardReader::ReadSingly() {
+  Documents page;
+  for (size_t bytes = 0; !listed_.empty() && bytes < kWindowBytes; listed_.pop_back()) {
+    DROVER_ASSIGN_OR_RETURN(const auto client, node_(/*has_failed=*/false));
+    auto found = GetDocuments(*client, range_.index, {&listed_.back(), 1}, /*with_source=*/true);
+    if (found.ok() && found->front()) {
+      listed_.back().source = std::move(found->front()->source);
+    } else {
+      last_failure_ = found.ok() ? "its shard does not find it by ID" : Message(found.status());
+      DROVER_RETURN_IF_ERROR(node_(/*has_failed=*/true).status());
+    }
+    bytes += page.emplace_back(std::move(listed_.back())).source.size();
+  }
+  return page;
+}
+
+StatusOr<Documents> ShardReader::Next() {
+  while (listed_.empty() && range_.from < range_.to) {
+    const uint64_t to = std::min(range_.from + window_, range_.to);
+    StatusOr<Documents> page = ReadWindow(to, with_source_);
+    // The answer may have been too long, for the agent or for the node's heap.
+    if (!page.ok() && with_source_) {
+      DROVER_RETURN_IF_ERROR(node_(/*has_failed=*/true).status());
+      DROVER_ASSIGN_OR_RETURN(listed_, ReadWindow(to, /*with_source=*/false));
+      std::ranges::reverse(listed_);
+      range_.from = to;
+      window_ = 1;
+      continue;
+    }
+    DROVER_RETURN_IF_ERROR(page.status());
+    range_.from = to;
+    size_t bytes = 1;
+    for (const opensearch::StoredDocument& one : *page) bytes += one.source.size();
+    window_ =
+        std::clamp<uint64_t>(window_ * kWindowBytes / bytes, 1, std::min(4 * window_, largest_));
+    if (!page->empty()) return page;
+  }
+  return ReadSingly();
+}
+
+}  // namespace drover::jobs
