@@ -54,6 +54,7 @@ drover_room(drover_jobs
 
 drover_room(drover_kept_writes
   SOURCES
+    kept_writes/copy_permissions.cc
     kept_writes/keep_plan.cc
     kept_writes/keep_run.cc
     kept_writes/retained_node.cc

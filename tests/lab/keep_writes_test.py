@@ -44,7 +44,7 @@ class OneNodeTest(RehearsalCase):
         self.call("PUT", "/_ingest/pipeline/newer", PIPELINE)
         self.call("PUT", "/exact", {"settings": {"default_pipeline": "newer"}, "mappings": {"enabled": False}})
         self.call("POST", "/exact/_bulk", b'{"index":{"_id":"1"}}\n' + EXACT + b"\n")
-        self.says(("rollback", ".", "--dry-run"), 0, "with rollback --keep-writes")
+        self.says(("rollback", ".", "--dry-run"), 0, "add --keep-writes")
         self.says(("rollback", ".", *KEEP, *NO_TRIAL), PROBLEMS, "sourceless cannot be kept", "not kept: 1 document of sourceless",
                   "not kept: 1 document of rebuilt: it was built again", "but not deleted again: dropped", "the alias moved is still where")
         self.assertEqual(list(self.call("GET", "/_alias/moved")), ["dropped"])

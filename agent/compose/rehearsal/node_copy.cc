@@ -27,12 +27,17 @@ constexpr char kCopyInVolume[] = ".rehearsal";
 constexpr char kVolumeRecord[] = "volume-";
 // Its arguments are OpenSearch's home, the data paths, and where opensearch.yml can be. What it
 // writes must belong to the node's user, also if the image starts as root. The tool ignores
-// settings in the environment, and refuses a node that cannot be the cluster manager.
+// settings in the environment, and refuses a node that cannot be the cluster manager. Its class is
+// in the server's jar; bin/opensearch-node can be missing, and fails on the node's JVM options.
 constexpr char kBootstrapScript[] = R"sh(
-for file in "${@:2}"; do [[ -f $file ]] && export OPENSEARCH_PATH_CONF=${OPENSEARCH_PATH_CONF:-${file%/*}}; done
+conf=$OPENSEARCH_PATH_CONF
+for file in "${@:2}"; do [[ -f $file ]] && conf=${conf:-${file%/*}}; done
 as=(); [[ $EUID == 0 ]] && as=(chroot "--userspec=$(stat -c %u:%g "${1%%,*}/nodes")" /)
+for java in "$OPENSEARCH_JAVA_HOME/bin/java" "$JAVA_HOME/bin/java" "$0/jdk/bin/java" java; do [[ -x $java ]] && break; done
 roles=$(printenv node.roles)
-echo y | "${as[@]}" "$0/bin/opensearch-node" unsafe-bootstrap "-Epath.data=$1" ${roles:+"-Enode.roles=$roles"})sh";
+echo y | "${as[@]}" "$java" -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "-Dopensearch.path.home=$0" \
+  "-Dopensearch.path.conf=${conf:-$0/config}" -Dopensearch.distribution.type=docker -cp "$0/lib/*" \
+  org.opensearch.cluster.coordination.NodeToolCli unsafe-bootstrap "-Epath.data=$1" ${roles:+"-Enode.roles=$roles"})sh";
 
 bool IsOnSameDisk(const std::string& one, const std::string& other) {
   struct stat first {};

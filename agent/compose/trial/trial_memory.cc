@@ -2,17 +2,9 @@
 
 #include <re2/re2.h>
 
-#include <algorithm>
+#include "common/base/node_memory.h"
 
 namespace drover::agent {
-namespace {
-
-constexpr uint64_t kSmallHeap = uint64_t{512} << 20;
-
-// With what a JVM needs beside its heap.
-constexpr uint64_t FootprintOf(uint64_t heap) { return heap + (heap / 4) + (uint64_t{512} << 20); }
-
-}  // namespace
 
 uint64_t HeapIn(const std::string& java_options) {
   static const RE2 option(R"(-Xmx(\d{1,7})([kKmMgG])\b)");
@@ -26,7 +18,7 @@ uint64_t HeapIn(const std::string& java_options) {
 
 StatusOr<TrialMemory> FitTrial(const std::string& java_options, uint64_t limit,
                                uint64_t available) {
-  const uint64_t room = available / 2;
+  const uint64_t room = RoomForNode(available);
   TrialMemory memory{HeapIn(java_options)};
   if (limit > 0 && limit <= room) return memory;
   memory.lower_limit = room;

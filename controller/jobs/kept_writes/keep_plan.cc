@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "common/base/node_memory.h"
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
+#include "controller/jobs/kept_writes/copy_permissions.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
 #include "controller/jobs/kept_writes/target_index.h"
 #include "controller/model/agent_protocol.h"
@@ -19,8 +21,6 @@ namespace {
 
 using opensearch::At;
 
-constexpr uint64_t kLeastFreeMemory = uint64_t{1} << 30;
-
 Status CheckHostForCopy(const Parts& parts, const rollout::Match& match,
                         const rollout::World& world) {
   const std::string& name = match.spec->host;
@@ -28,8 +28,10 @@ Status CheckHostForCopy(const Parts& parts, const rollout::Match& match,
   if (host == nullptr || !host->connected)
     return Unavailable("the agent of " + name + " is not connected");
   DROVER_RETURN_IF_ERROR(rollout::CheckProtocol({host}));
-  if (host->memory_available_bytes != 0 && host->memory_available_bytes < kLeastFreeMemory)
-    return FailedPrecondition(name + " has less than 1 GiB of memory free for a temporary node");
+  if (host->memory_available_bytes != 0 && host->memory_available_bytes < kLeastMemoryForNode)
+    return FailedPrecondition(name + " has " + std::to_string(host->memory_available_bytes >> 20) +
+                              " MiB of memory available, and the temporary node needs " +
+                              std::to_string(kLeastMemoryForNode >> 20) + " MiB; free some there");
   const rollout::Watermark mark = rollout::WatermarkOf(world.cluster);
   if (!host->disks.empty() && mark.IsReached(static_cast<double>(host->disks[0].total_bytes),
                                              static_cast<double>(host->disks[0].free_bytes)))
@@ -38,29 +40,6 @@ Status CheckHostForCopy(const Parts& parts, const rollout::Match& match,
   fleet::ProjectQuestion question;
   question.verbs = {"Rehearse", "UpService"};
   return AskHost(*parts.agents, name, match.spec->project, question);
-}
-
-// The Security plugin authorizes a write before OpenSearch tests its condition, which none meets.
-Status CheckWritePermission(opensearch::RestClient& live, const std::string& index) {
-  const nlohmann::json target = {
-      {"_index", index}, {"_id", "drover-probe"}, {"if_seq_no", INT64_MAX}, {"if_primary_term", 1}};
-  DROVER_ASSIGN_OR_RETURN(
-      const nlohmann::json answer,
-      AskJson(live, {.method = "POST",
-                     .path = "/_bulk?pipeline=_none&timeout=1s",
-                     .body = opensearch::Dump({{"delete", target}}) + "\n" +
-                             opensearch::Dump({{"index", target}}) + "\n{}\n"}));
-  for (const nlohmann::json& item : At(answer, {"items"})) {
-    if (At(item.front(), {"error", "type"}) == "security_exception")
-      return PermissionDenied("Drover's user may not write to index " + index +
-                              "; give it that permission, or store the admin certificate");
-  }
-  return AskJson(live, {.path = "/" + opensearch::Escape(index) + "/_search?size=0"})
-                     .status()
-                     .code() == StatusCode::kPermissionDenied
-             ? PermissionDenied("Drover's user may not read index " + index +
-                                "; give it that permission, or store the admin certificate")
-             : OkStatus();
 }
 
 // While the newer version runs, it knows its own changes.
@@ -77,8 +56,6 @@ Status PreviewChanges(opensearch::RestClient& live, const rollout::WriteMarks& m
     if (marks.indexes.contains(name) && marks.indexes.at(name).uuid != now.marks.indexes[name].uuid)
       why = "it was built again under the same name, or restored";
     if (!why.empty()) shown->add_notes(name + " cannot be kept: " + why);
-    if (why.empty() && live.spec().HasCredentials())
-      DROVER_RETURN_IF_ERROR(CheckWritePermission(live, name));
   }
   return OkStatus();
 }
@@ -262,9 +239,9 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
   }
   const std::shared_ptr<opensearch::RestClient> live = parts.rest_client(spec);
   live->Bind({.uuid = world.cluster.cluster_uuid});
+  DROVER_RETURN_IF_ERROR(CheckCopyPermissions(*live, world.cluster));
   if (rollback == nullptr) {
-    Status previewed = PreviewChanges(*live, plan.marks, &plan.shown);
-    if (previewed.code() == StatusCode::kPermissionDenied) return previewed;
+    const Status previewed = PreviewChanges(*live, plan.marks, &plan.shown);
     if (!previewed.ok())
       plan.shown.add_notes("not all indexes were checked: " + Message(previewed));
     return plan;

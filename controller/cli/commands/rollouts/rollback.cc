@@ -80,9 +80,15 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   RollBackArgs args = given;
   if (args.keep_writes && args.detach)
     return session.Fail("--keep-writes works only while the command runs, so omit --detach");
-  if (std::exchange(args.keep_writes, false))
+  if (std::exchange(args.keep_writes, false)) {
+    // The copy is checked first, and may need the certificate.
+    if (!args.plan_only && !args.admin.certificate.empty()) {
+      const StatusOr<bool> stored = StoreAdminCertificateOf(session, cluster, args);
+      if (!stored.ok()) return session.Fail(stored.status());
+    }
     return RollBackAndKeepWrites(session, cluster, args,
                                  [&] { return RollBackLastUpgrade(session, args); });
+  }
   args.id.clear();
   args.cluster = cluster;
   // With a tier, the owner has chosen the step.

@@ -212,7 +212,7 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
                         ? "are not lost after all: Drover then copies them back, while search is "
                           "up; plugins' indexes, Dashboards' objects, templates and settings stay "
                           "as in the backup"
-                        : "can be copied back afterwards, with rollback --keep-writes");
+                        : "to keep them, add --keep-writes");
   }
   view.in_fleet ? row("Impact", ImpactInWords(plan)) : row("Downtime", DowntimeInWords(plan));
   row("Dashboards", DashboardsInWords(plan));

@@ -6,6 +6,7 @@
 #include "agent/compose/trial/trial_memory.h"
 #include "agent/compose/trial/trial_mounts.h"
 #include "common/base/files.h"
+#include "common/base/node_memory.h"
 #include "tests/unit/agent/compose/fake_engine.h"
 #include "tests/unit/agent/compose/temp_folder.h"
 
@@ -37,6 +38,12 @@ TEST(TrialMemoryTest, TakesAtMostHalfOfWhatIsAvailable) {
   EXPECT_EQ(fits.java_options, "");
   EXPECT_EQ(FitTrial("-Xmx8G", 0, 8 * kGiB).value().java_options, "-Xmx8G -Xms512m -Xmx512m");
   EXPECT_EQ(FitTrial("-Xmx8g", 0, kGiB).status().code(), StatusCode::kResourceExhausted);
+}
+
+TEST(TrialMemoryTest, TheHeapOfTheOfficialFileFitsASmallHost) {
+  EXPECT_EQ(FitTrial("-Xms512m -Xmx512m", 0, 3 * kGiB / 2).value().lower_limit, 1152U << 20);
+  EXPECT_TRUE(FitTrial("-Xmx8g", 0, kLeastMemoryForNode).ok());
+  EXPECT_FALSE(FitTrial("-Xmx8g", 0, kLeastMemoryForNode - 1).ok());
 }
 
 TEST(TrialMountsTest, NoWritableMountIsTheRealOne) {
