@@ -14,6 +14,7 @@ drover_room(drover_convert
 drover_room(drover_api
   SOURCES
     access_service.cc
+    attention_health_checks.cc
     attention_monitor.cc
     attention_service.cc
     server/authorize.cc

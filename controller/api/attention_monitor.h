@@ -39,7 +39,7 @@ class AttentionMonitor {
                                                                const std::string& version)>;
   StatusOr<std::string> Metrics(const PatchFinder& newest_patch = nullptr);
   // NOT_FOUND if there is no such item; FAILED_PRECONDITION if it is not dismissible.
-  StatusOr<pb::AttentionItem> Dismiss(const std::string& subject);
+  StatusOr<pb::AttentionItem> Dismiss(const std::string& subject, const std::string& by);
   Status Report(const std::string& notifier, const pb::ReportNotifierRequest& report);
 
  private:

@@ -81,7 +81,7 @@ Handler AttentionService::GetAttention() {
 Handler AttentionService::DismissAttention() {
   return Unary<pb::DismissAttentionRequest, pb::DismissAttentionResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
-        const auto item = monitor_.Dismiss(question.subject());
+        const auto item = monitor_.Dismiss(question.subject(), caller.name);
         if (!item.ok()) return rpc::ToGrpc(item.status());
         rollout::Record record;
         record.kind = "attention.dismissed";

@@ -50,6 +50,7 @@ Result Evaluate(const State& state) {
   AddCampaignItems(state, &result);
   AddDrainItems(state, &result);
   AddHeldBackItems(state, &result);
+  AddUnkeptWritesItems(state, &result);
   AddInfrastructureItems(state, &result);
   auto& items = *result.list.mutable_items();
   std::sort(items.pointer_begin(), items.pointer_end(), [](const auto* a, const auto* b) {

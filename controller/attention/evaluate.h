@@ -15,7 +15,8 @@ struct Result {
   // Keys to add to State::closed. Without them, a failure that has been fixed would return
   // whenever its cluster cannot be observed.
   std::set<std::string> resolved;
-  // Subject of a dismissible item → the key that dismisses it. Notifiers have none.
+  // Subject of a dismissible item → the key that dismisses it. Notifiers have none, nor have unkept
+  // writes, whose rollback records that they are given up.
   std::map<std::string, std::string> dismiss_keys;
 };
 

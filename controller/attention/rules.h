@@ -16,6 +16,7 @@ void AddRolloutItems(const State& state, Result* result);
 void AddClusterItems(const State& state, Result* result);
 void AddCampaignItems(const State& state, Result* result);
 void AddHeldBackItems(const State& state, Result* result);
+void AddUnkeptWritesItems(const State& state, Result* result);
 void AddDrainItems(const State& state, Result* result);
 void AddDashboardsItems(const State& state, Result* result);
 // Hosts, certificates, notifiers and the controller.

@@ -68,7 +68,8 @@ struct Cluster {
   bool is_empty = false;   // at a later health check
   // Not while a rollback or a revert runs.
   std::optional<rollout::UnfinishedRestore> unfinished_restore;
-  bool is_request_refused = false;  // the newest rollout waits to send it again
+  std::vector<rollout::UnkeptWrites> unkept_writes;  // likewise
+  bool is_request_refused = false;                   // the newest rollout waits to send it again
   bool holds_writes = false;      // the newest rollout has yet to let clients create indexes again
   bool needs_repair = false;      // a node is down, and no rollout is going to start it
   bool downtime_planned = false;  // by the newest rollout

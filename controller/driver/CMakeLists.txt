@@ -5,7 +5,7 @@ drover_room(drover_driver
     coordinator_plans.cc repair/coordinator_repair.cc repair/disk_advice.cc coordinator_takeover.cc coordinator_undo.cc
     drains.cc
     event_intake.cc
-    find_rollout.cc
+    find_rollout.cc unkept_writes.cc
     fleet_history.cc
     campaigns/host_work.cc
     campaigns/live_campaigns.cc

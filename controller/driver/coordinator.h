@@ -105,6 +105,12 @@ class Coordinator {
   virtual StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,
                                          const rollout::Asked& asked) = 0;
 
+  // For a rollback that has ended.
+  virtual Status UpdateWrites(const RolloutId& /*rollback*/,
+                              const rollout::WritesUpdated& /*update*/) {
+    return Unimplemented("this coordinator records no writes");
+  }
+
   virtual StatusOr<rollout::Rollout> Get(const std::string& rollout_id) = 0;
   // The same, after a paused upgrade or rollback has learned what was started and stopped by hand.
   // Waits for the cluster and its hosts.

@@ -4,6 +4,7 @@
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/new_id.h"
 #include "controller/driver/targets.h"
+#include "controller/driver/unkept_writes.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/hooks/hook_undo.h"
@@ -38,6 +39,7 @@ StatusOr<rollout::World> LiveCoordinator::ObserveForPlan(const rollout::PlanRequ
                                                   .version = rollout::LowestVersion(nodes.cluster),
                                                   .home = HomeOfNodes(nodes.cluster)});
   DROVER_ASSIGN_OR_RETURN(world.unfinished_restore, UnfinishedRestoreOf(request.cluster));
+  DROVER_ASSIGN_OR_RETURN(world.unkept_writes, LoadUnkeptWrites(store_, request.cluster));
   if (!spec.hooks.empty()) {
     DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, 1));
     if (!newest.empty() && rollout::HasEnded(newest.front().phase)) {

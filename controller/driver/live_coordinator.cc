@@ -252,6 +252,12 @@ StatusOr<rollout::Rollout> LiveCoordinator::Ask(const std::string& rollout_id,
   return Get(id.str());
 }
 
+Status LiveCoordinator::UpdateWrites(const RolloutId& rollback,
+                                     const rollout::WritesUpdated& update) {
+  return loop_.Call<Status>([&] { return Handle(rollback, update); },
+                            Unavailable("the controller is stopping"));
+}
+
 StatusOr<rollout::Rollout> LiveCoordinator::Get(const std::string& rollout_id) {
   DROVER_ASSIGN_OR_RETURN(const RolloutId id, Resolve(rollout_id));
   return loop_.Call<StatusOr<rollout::Rollout>>(

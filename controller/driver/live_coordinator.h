@@ -92,6 +92,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   void Show(const std::vector<store::StoredRecord>& records) override;
   void Unsubscribe(SubscriptionId id) override;
   void Append(const rollout::Record& record) override;
+  Status UpdateWrites(const RolloutId& rollback, const rollout::WritesUpdated& update) override;
 
   void OnAgentConnected(const std::string& host) override;
   void OnFaultReported(const std::string& host) override;

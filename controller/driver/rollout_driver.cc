@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "controller/driver/unkept_writes.h"
 #include "controller/rollout/gate/host_locks.h"
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/missed_time.h"
@@ -45,6 +46,8 @@ RolloutDriver::RolloutDriver(store::RolloutStore& store, Effects& effects, Obser
 
 Status RolloutDriver::Recover(Time now) {
   DROVER_RETURN_IF_ERROR(RecoverPendingUndo(now));
+  DROVER_ASSIGN_OR_RETURN(const auto unrecorded, ReadWritesFromEvents(store_));
+  for (const auto& [id, update] : unrecorded) DROVER_RETURN_IF_ERROR(Handle(id, {now, update}));
   DROVER_ASSIGN_OR_RETURN(std::vector<rollout::Rollout> unfinished, store_.LoadUnfinished());
   for (rollout::Rollout& rollout : unfinished) {
     const RolloutId id = rollout.id;
@@ -115,6 +118,10 @@ Status RolloutDriver::Begin(const std::shared_ptr<const rollout::Plan>& plan, co
 Status RolloutDriver::Handle(const RolloutId& id, const rollout::Event& event) {
   if (undoing_.contains(id)) return Take(rollout::Step(undoing_.at(id), event), event);
   const auto it = active_.find(id);
+  if (it == active_.end() && std::holds_alternative<rollout::WritesUpdated>(event.body)) {
+    DROVER_ASSIGN_OR_RETURN(const rollout::Rollout ended, store_.LoadRollout(id));
+    return Take(rollout::Step(ended, event), event);
+  }
   if (it == active_.end()) return NotFound("no active rollout " + id.str());
   const std::shared_ptr<const rollout::Plan> plan = it->second.plan;
   const auto& drain = plan->request.drain;

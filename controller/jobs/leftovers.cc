@@ -18,6 +18,7 @@
 #include "controller/model/rehearsal_container.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/rollback/backup_retention.h"
+#include "controller/rollout/rollback/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -252,6 +253,19 @@ StatusOr<fleet::Leftover> Remove(const Parts& parts, const pb::RemoveLeftoverReq
   });
 }
 
+// The copy needs the data of every node.
+Status GiveUpRemovedWrites(const Parts& parts, const pb::Leftover& removed, const std::string& by) {
+  if (removed.cluster().empty()) return OkStatus();
+  DROVER_ASSIGN_OR_RETURN(const auto history,
+                          driver::LoadHistory(*parts.rollouts, removed.cluster()));
+  for (const rollout::UnkeptWrites& writes : FindUnkeptWrites(history)) {
+    const rollout::Rollout& rollback = *history.Find(writes.rollback);
+    if (HoldsWritesOf(removed.name(), rollback))
+      return parts.coordinator->UpdateWrites(rollback.id, GiveUpWrites(rollback, by));
+  }
+  return OkStatus();
+}
+
 }  // namespace
 
 Status ListLeftovers(const Parts& parts, const std::string& cluster,
@@ -300,7 +314,8 @@ grpc::Status RemoveLeftover(const Parts& parts, const std::string& by, const std
                 removed->path;
   record.fields = {{"by", by}, {"role", role}, {"path", removed->path}};
   parts.coordinator->Append(record);
-  return grpc::Status::OK;
+  if (request.kind() != pb::LEFTOVER_KIND_KEPT_VOLUME) return grpc::Status::OK;
+  return rpc::ToGrpc(GiveUpRemovedWrites(parts, response->leftover(), by));
 }
 
 }  // namespace drover::jobs

@@ -140,6 +140,7 @@ drover_room(drover_rollout
     rollback/undo_refusal.cc
     rollback/undo_validation.cc
     rollback/undoing.cc
+    rollback/unkept_history.cc
     rollback/unmoved_data.cc
     phases/rolling.cc
     rolling/new_shards.cc

@@ -8,6 +8,7 @@
 
 #include "controller/rollout/action.h"
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/retained_writes.h"
 
 namespace drover::rollout {
 
@@ -117,16 +118,6 @@ struct TimerFired {
 // The first event after a start of the controller: what was outstanding is performed again.
 struct Recovered {};
 
-using EventBody =
-    std::variant<Asked, AgentConnected, AgentLost, OperationProgressed, OperationEnded, Observed,
-                 SnapshotSeen, CallEnded, HealthSeen, NodesSeen, ContainerSeen, LogSeen, TimerFired,
-                 Recovered, ContainersReported>;
-
-struct Event {
-  Time at{};
-  EventBody body;
-};
-
 // One line of the rollout's history, for people and programs (drover events).
 struct Record {
   std::string kind;  // "rollout.state", "member.step", "operation.ended", …
@@ -134,6 +125,23 @@ struct Record {
   std::string text;
   std::map<std::string, std::string> fields;
   bool operator==(const Record&) const = default;
+};
+
+// After the end of a rollback: a copy of its retained writes has ended, or they are given up.
+struct WritesUpdated {
+  WritesState state = WritesState::kWaiting;
+  CopyResult copy = {};
+  Record record = {};
+};
+
+using EventBody =
+    std::variant<Asked, AgentConnected, AgentLost, OperationProgressed, OperationEnded, Observed,
+                 SnapshotSeen, CallEnded, HealthSeen, NodesSeen, ContainerSeen, LogSeen, TimerFired,
+                 Recovered, ContainersReported, WritesUpdated>;
+
+struct Event {
+  Time at{};
+  EventBody body;
 };
 
 }  // namespace drover::rollout

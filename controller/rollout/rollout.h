@@ -19,6 +19,7 @@
 #include "controller/rollout/node/node_state.h"
 #include "controller/rollout/pending_cleanup.h"
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/retained_writes.h"
 #include "controller/rollout/wait.h"
 
 namespace drover::rollout {
@@ -249,11 +250,6 @@ struct OutcomeSummary {
   std::vector<std::string> routine;   // lines of the outcome that only confirm the plan
   std::optional<uint64_t> documents;  // set if every open index has as many as expected
   int indexes = 0;
-};
-
-// Of a rollback: the writes since the backup, which it has left in the retained data.
-struct RetainedWrites {
-  WriteMarks restored;  // of the cluster at the rollback's end
 };
 
 struct Rollout {

@@ -329,6 +329,8 @@ struct Dispatch {
     if (o && o->member != kOwnSlot) OnFailedLog(e, o->member, event);
   }
 
+  void operator()(const WritesUpdated& /*only_after_the_end*/) {}
+
   void operator()(const TimerFired& event) { e.Take(event.id); }
 
   // This state may be of a backup, and another controller may have given orders since: an agent
@@ -399,6 +401,11 @@ Transition Step(const Rollout& rollout, const Event& event) {
     AdvanceUndo(e);
     e.TidyWaits();
     SayLastingWaits(e);
+  } else if (const auto* update = std::get_if<WritesUpdated>(&event.body)) {
+    e.r().writes.state = update->state;
+    e.r().writes.copy = update->copy;
+    if (const Record& said = update->record; !said.kind.empty())
+      e.Say(said.kind, said.text, kOwnSlot, said.fields);
   } else if (!rollout.hooks.pending.empty()) {
     OnEventAfterEnd(e, event.body);
     AdvanceUndo(e);

@@ -8,9 +8,9 @@ import threading
 import unittest
 
 from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
-from drover_lab import check, drover, faults, hosts, images, secured
+from drover_lab import check, drover, faults, hosts, images, secured, settings
 from drover_lab.recording_client import PIPELINE, RecordingClient
-from drover_lab.shell import LabError, exclusive, wait_until
+from drover_lab.shell import LabError, exclusive, wait_until, write_file
 from drover_lab.three_nodes import NAME, place
 from health_test import HealthCase
 from rehearsal_test import THREE, RehearsalCase, bulk
@@ -103,6 +103,9 @@ class PastTest(HealthCase):
     def test_an_earlier_snapshot_and_a_replaced_history(self):
         """The restore repeats the primary term of the earlier snapshot. `rewound` keeps its UUID, and repeats sequence numbers."""
         self.start(nodes=1, rules=QUICK)
+        file = settings.CLUSTERS / f"{NAME}.yaml"
+        write_file(file, file.read_text().replace("snapshot: {", "snapshot: {upgrade_folder: auto, "))
+        self.drover("cluster", "apply", str(file))
         client, downtime = self.spec.client, ("--yes", "--accept-downtime", *NO_TRIAL)
         first = {f"first-{n}" for n in range(10)}
         for index in ("shop", "rewound"):

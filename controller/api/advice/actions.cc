@@ -412,7 +412,7 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
       offer.Show();
       if (rollout.phase == Phase::kSucceeded && offer.CanRollBack()) offer.RollBack();
       offer.Revert();
-      if (CanKeepWrites(*rollout.plan)) {
+      if (rollout.writes.state == rollout::WritesState::kWaiting && !rollout.writes.copy.is_final) {
         offer.Add(pb::ACTION_PURPOSE_KEEP_WRITES, "Copies the writes that it has set aside.",
                   printed::KeepWrites(rollout.plan->spec.name));
       }

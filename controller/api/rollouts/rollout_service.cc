@@ -16,7 +16,6 @@
 #include "controller/api/server/unary.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/open_times.h"
-#include "controller/jobs/kept_writes/keep_plan.h"
 #include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
@@ -212,10 +211,6 @@ Handler RolloutService::CreatePlan() {
         const auto plan = parts_.coordinator->CreatePlan(*wanted, caller.name);
         if (!plan.ok()) return rpc::ToGrpc(plan.status());
         ToProto(**plan, answer->mutable_plan());
-        const std::string note = wanted->kind == rollout::Kind::kUpgrade && (*plan)->ChangesImages()
-                                     ? jobs::NoteOnUnkeptWrites(*parts_.rollouts, wanted->cluster)
-                                     : "";
-        if (!note.empty()) answer->mutable_plan()->add_target_notes(note);
         return grpc::Status(grpc::Status::OK);
       });
 }

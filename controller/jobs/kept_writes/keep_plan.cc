@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/base/node_memory.h"
-#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
@@ -15,6 +14,7 @@
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -56,66 +56,6 @@ Status PreviewChanges(opensearch::RestClient& live, const rollout::WriteMarks& m
     if (marks.indexes.contains(name) && marks.indexes.at(name).uuid != now.marks.indexes[name].uuid)
       why = "it was built again under the same name, or restored";
     if (!why.empty()) shown->add_notes(name + " cannot be kept: " + why);
-  }
-  return OkStatus();
-}
-
-// Events of the fleet expire. A later run then compares everything again.
-Status ReadEarlierRuns(store::RolloutStore& store, const rollout::Rollout& rollback,
-                       KeepPlan* plan) {
-  constexpr size_t kEventsAtOnce = 1'000;
-  for (uint64_t since = rollback.sequence;;) {
-    DROVER_ASSIGN_OR_RETURN(auto events, store.ListRecords({}, since, kEventsAtOnce));
-    if (events.empty()) return OkStatus();
-    since = events.back().sequence;
-    for (store::StoredRecord& event : events) {
-      auto& fields = event.record.fields;
-      if (event.record.kind != kWritesKeptEvent || fields["rollback"] != rollback.id.str())
-        continue;
-      std::ranges::copy(opensearch::Texts(fields["indexes"]),
-                        std::inserter(plan->finished, plan->finished.end()));
-      plan->shown.set_is_complete(fields["complete"] == "true");
-    }
-  }
-}
-
-// Newest first.
-std::vector<const rollout::Rollout*> RollbacksInEffect(const rollout::UpgradeHistory& history) {
-  std::vector<const rollout::Rollout*> rollbacks;
-  for (const rollout::Rollout& one : history.rollouts()) {
-    if (one.phase == rollout::Phase::kRolledBack && one.plan->undo &&
-        history.UndoneBy(one.plan->undo->rollout) == &one)
-      rollbacks.push_back(&one);
-  }
-  return rollbacks;
-}
-
-// The one whose writes the command copies. Null if the last upgrade is in effect. The owner may
-// have gone on to roll back an earlier upgrade.
-const rollout::Rollout* LatestRollback(const rollout::UpgradeHistory& history) {
-  const rollout::Rollout* upgrade = history.LastUpgrade();
-  const rollout::Rollout* undo = upgrade == nullptr ? nullptr : history.UndoneBy(upgrade->id.str());
-  if (undo == nullptr || undo->phase != rollout::Phase::kRolledBack) return nullptr;
-  const std::vector<const rollout::Rollout*> rollbacks = RollbacksInEffect(history);
-  return !rollbacks.empty() && history.Find(rollbacks.front()->plan->undo->rollout) != nullptr
-             ? rollbacks.front()
-             : undo;
-}
-
-StatusOr<bool> HasWritesToKeep(store::RolloutStore& store, const rollout::Rollout& rollback) {
-  if (!CanKeepWrites(*rollback.plan)) return false;
-  KeepPlan plan;
-  DROVER_RETURN_IF_ERROR(ReadEarlierRuns(store, rollback, &plan));
-  return !plan.shown.is_complete();
-}
-
-Status NoteEarlierRollbacks(store::RolloutStore& store, const rollout::UpgradeHistory& history,
-                            const rollout::Rollout* latest, KeepPlan* plan) {
-  for (const rollout::Rollout* earlier : RollbacksInEffect(history)) {
-    DROVER_ASSIGN_OR_RETURN(const bool has_writes, HasWritesToKeep(store, *earlier));
-    if (earlier == latest || !has_writes) continue;
-    plan->shown.add_notes("this does not cover the writes that the earlier rollback " +
-                          earlier->id.str() + " has lost");
   }
   return OkStatus();
 }
@@ -192,14 +132,6 @@ StatusOr<std::set<std::string>> IndexesWithDeletions(
   return names;
 }
 
-std::string NoteOnUnkeptWrites(store::RolloutStore& store, const std::string& cluster) {
-  const auto history = driver::LoadHistory(store, cluster);
-  const rollout::Rollout* rollback = history.ok() ? LatestRollback(*history) : nullptr;
-  if (rollback == nullptr || !HasWritesToKeep(store, *rollback).value_or(false)) return "";
-  return "after this upgrade, the writes that rollback " + rollback->id.str() +
-         " lost can no longer be kept; to keep them first: " + printed::KeepWrites(cluster);
-}
-
 StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster) {
   DROVER_ASSIGN_OR_RETURN(const auto record, parts.clusters->GetCluster(cluster));
   DROVER_ASSIGN_OR_RETURN(const auto spec, parts.parse_cluster_file(record.file, cluster));
@@ -211,14 +143,18 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
   const rollout::Rollout* rollback = LatestRollback(history);
   if (const auto* undone = rollback ? history.Find(rollback->plan->undo->rollout) : nullptr)
     upgrade = undone;
-  DROVER_RETURN_IF_ERROR(NoteEarlierRollbacks(*parts.rollouts, history, rollback, &plan));
+  for (const rollout::UnkeptWrites& earlier : FindUnkeptWrites(history)) {
+    if (!earlier.is_latest)
+      plan.shown.add_notes("this does not cover the writes that the earlier rollback " +
+                           earlier.rollback + " has lost");
+  }
   if (rollback != nullptr) {
     plan.shown.set_rollback(rollback->id.str());
-    plan.shown.set_is_complete(!rollback->plan->undo->lossy);
-    DROVER_RETURN_IF_ERROR(ReadEarlierRuns(*parts.rollouts, *rollback, &plan));
+    plan.shown.set_is_complete(!rollback->plan->undo->lossy ||
+                               rollback->writes.state == rollout::WritesState::kKept);
     if (plan.shown.is_complete()) return plan;
     plan.marks = rollback->plan->undo->expected.marks;
-    plan.restored = rollback->writes.restored;
+    plan.writes = rollback->writes;
   } else if (const auto inventory = history.WithSnapshotInventory(*upgrade).inventory) {
     plan.marks = inventory->marks.is_read ? inventory->marks : inventory->marks_at_stop;
   }
@@ -249,7 +185,7 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
   DROVER_RETURN_IF_ERROR(CheckKnownCluster(*upgrade, history.rollouts(), world));
   DROVER_RETURN_IF_ERROR(PlanSources(parts, history, *upgrade, *rollback, spec, world, &plan));
   DROVER_ASSIGN_OR_RETURN(std::set<std::string> names, IndexesWithDeletions(*live, plan.marks, {}));
-  std::erase_if(names, [&plan](const std::string& name) { return plan.finished.contains(name); });
+  std::erase_if(names, [&plan](const std::string& name) { return plan.HasFinished(name); });
   if (!names.empty()) {
     plan.shown.add_notes(
         "documents that clients have deleted since the rollback may come back in " +

@@ -8,13 +8,11 @@
 #include <string>
 #include <vector>
 
+#include <algorithm>
 #include "controller/jobs/kept_writes/retained_node.h"
 #include "drover/control/v1/index.pb.h"
 
 namespace drover::jobs {
-
-// The event that ends a run. Its fields say what a later run leaves alone.
-inline constexpr char kWritesKeptEvent[] = "writes.kept";
 
 struct KeepPlan {
   std::string cluster;
@@ -23,16 +21,17 @@ struct KeepPlan {
   std::shared_ptr<opensearch::RestClient> live = {};
   rollout::Version version = {};
   rollout::Watermark watermark = {};
-  rollout::WriteMarks marks = {}, restored = {};
+  rollout::WriteMarks marks = {};
+  rollout::RetainedWrites writes = {};
   std::vector<RetainedSource> sources = {};
-  std::set<std::string> finished = {};  // the indexes that an earlier run has kept whole
+
+  [[nodiscard]] bool HasFinished(const std::string& index) const {
+    return std::ranges::count(writes.copy.finished, index) > 0;
+  }
 };
 
 // Changes nothing. FAILED_PRECONDITION says why no write can be kept.
 StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster);
-
-// For the plan of an upgrade. Empty unless the latest rollback has writes left to keep.
-std::string NoteOnUnkeptWrites(store::RolloutStore& store, const std::string& cluster);
 
 // The indexes of clients in which more documents may have been deleted since the rollback than
 // `own_deletions` has. A restart resets the counters, so each index that has had one is among them.

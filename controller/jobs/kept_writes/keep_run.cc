@@ -15,6 +15,7 @@
 #include "controller/opensearch/http/cancel_scope.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
+#include "controller/rollout/rollback/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -47,8 +48,8 @@ class WriteKeeper {
     }
     std::map<std::string, ChangedIndex> changes = ChooseShards(plan_.marks, contents);
     for (auto& [name, changed] : changes) {
-      if (changed.is_system || plan_.finished.contains(name)) changed.shards.clear();
-      if (plan_.finished.contains(name)) continue;
+      if (changed.is_system || plan_.HasFinished(name)) changed.shards.clear();
+      if (plan_.HasFinished(name)) continue;
       KeptIndex& result = results_[name];
       result.set_name(name);
       result.set_is_system(changed.is_system);
@@ -131,7 +132,7 @@ class WriteKeeper {
                          .shard = shard.shard,
                          .backup = shard.backup,
                          .retained = shard.retained,
-                         .restored = plan_.restored.Of(name, shard.shard),
+                         .restored = plan_.writes.restored.Of(name, shard.shard),
                          .go_on = [this, result](Millis delay) { return GoOn(*result, delay); }};
     DROVER_ASSIGN_OR_RETURN(order.index, OpenForReading(node_->client(), name));
     const auto backup = plan_.marks.indexes.find(name);
@@ -192,12 +193,8 @@ class WriteKeeper {
 };
 
 rollout::Record EventOfKeptWrites(const KeepWritesResponse& ending, const std::string& cluster,
-                                  const std::string& by) {
-  std::vector<std::string> whole;
-  for (const KeptIndex& index : ending.indexes()) {
-    if (index.reason().empty()) whole.push_back(index.name());
-  }
-  return {kWritesKeptEvent,
+                                  const std::string& by, const std::vector<std::string>& whole) {
+  return {rollout::kWritesKeptEvent,
           "",
           "",
           by + " has kept " + (ending.is_complete() ? "" : "a part of ") +
@@ -208,6 +205,20 @@ rollout::Record EventOfKeptWrites(const KeepWritesResponse& ending, const std::s
            {"rollback", ending.rollback()},
            {"indexes", Joined(whole, ",")},
            {"complete", ending.is_complete() ? "true" : "false"}}};
+}
+
+rollout::WritesUpdated UpdateAfter(const KeepPlan& plan, const KeepWritesResponse& ending,
+                                   const std::string& by) {
+  rollout::WritesUpdated update{ending.is_complete() ? rollout::WritesState::kKept
+                                                     : plan.writes.state};
+  for (const KeptIndex& index : ending.indexes()) {
+    index.reason().empty() ? update.copy.finished.push_back(index.name())
+                           : update.copy.problems.push_back(index.name() + ": " + index.reason());
+  }
+  update.copy.is_final = std::ranges::none_of(ending.indexes(), &KeptIndex::can_retry);
+  update.record = EventOfKeptWrites(ending, plan.cluster, by, update.copy.finished);
+  std::ranges::copy(plan.writes.copy.finished, std::back_inserter(update.copy.finished));
+  return update;
 }
 
 class KeepingSource final : public Source<KeepWritesResponse> {
@@ -222,11 +233,14 @@ class KeepingSource final : public Source<KeepWritesResponse> {
     }
     worker_ = std::thread([this, &parts, by = std::move(by), lock = std::move(lock)]() mutable {
       const StatusOr<KeepWritesResponse> ending = Work(parts);
-      if (ending.ok()) parts.coordinator->Append(EventOfKeptWrites(*ending, plan_.cluster, by));
+      const Status recorded = ending.ok()
+                                  ? parts.coordinator->UpdateWrites(RolloutId(ending->rollback()),
+                                                                    UpdateAfter(plan_, *ending, by))
+                                  : ending.status();
       lock.reset();
       const std::lock_guard guard(mutex_);
       if (ending.ok()) messages_.push_back(*ending);
-      end_ = ending.status();
+      end_ = recorded;
     });
   }
   KeepingSource(const KeepingSource&) = delete;

@@ -111,7 +111,7 @@ void AddUndone(Engine& e, const World& world) {
   const bool is_uncounted = undo.lossy && undo.tier == 2 && !e.r().backups.operations_lost();
   e.r().outcome.push_back(is_uncounted ? line : Routine(e, line));
   if (e.plan().Reverts()) AddSharedFilesOfRevert(e);
-  if (CanKeepWrites(e.plan())) e.r().writes.restored = world.contents.marks;
+  if (CanKeepWrites(e.plan())) e.r().writes = {world.contents.marks, WritesState::kWaiting};
   if (const uint64_t lost = e.r().backups.operations_lost().value_or(0); lost > 0) {
     e.r().outcome.push_back("operations that were not restored, as counted at the stop: " +
                             std::to_string(lost));

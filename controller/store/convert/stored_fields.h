@@ -191,7 +191,8 @@ DROVER_STORED(rollout::PendingUndo, hook, key, node, node_id, host, project, ser
               serving, next_try, left_out, unverified, error, output)
 DROVER_STORED(rollout::HookState, members, pending, timeouts)
 // The plan, the checks and the inventory have rows of their own.
-DROVER_STORED(rollout::RetainedWrites, restored)
+DROVER_STORED(rollout::CopyResult, finished, problems, is_final)
+DROVER_STORED(rollout::RetainedWrites, restored, state, copy)
 DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
               refused, changes, batch, members, companions, cleanup, hooks, clear_archived,
               lost_settings, no_return_announced, snapshot, snapshot_done, rolling, restoring,

@@ -393,6 +393,7 @@ const std::vector<NamedEvent>& NamedEvents() {
          container.exit_code = 1;
          return ContainersReported{{{"h2/search/opensearch", container}}};
        }},
+      {"writes updated", [](const Sample&) { return WritesUpdated{}; }},
       {"timer fired", [](const Sample& s) { return TimerFired{IdOf<SetTimer>(s)}; }},
       {"recovered", [](const Sample&) { return Recovered{}; }},
   };

@@ -11,7 +11,8 @@ namespace drover::rollout {
 inline constexpr char kOnlyImageCheck[] = "U1";
 inline constexpr char kProvenReturnCheck[] = "U2";
 
-// Adds nothing unless the request is unattended. The plan has its safeguards already.
+// Unless the request is unattended, it only warns of what U4 would block. The plan has its
+// safeguards already.
 void AddUnattendedChecks(const Plan& plan, const World& world, std::vector<CheckResult>* checks);
 
 // U1 alone, for the plan's nodes and companions.

@@ -15,6 +15,7 @@
 #include "controller/model/operation.h"
 #include "controller/rollout/planning/drain_request.h"
 #include "controller/rollout/planning/inventory.h"
+#include "controller/rollout/planning/unkept_writes.h"
 
 namespace drover::rollout {
 
@@ -69,6 +70,7 @@ struct World {
   std::vector<std::string> rolled_over = {};  // data streams, while `way_back` was taken
   // If the observation is for checks, and no operator has dismissed it.
   std::optional<UnfinishedRestore> unfinished_restore = std::nullopt;
+  std::vector<UnkeptWrites> unkept_writes = {};  // only for a plan
   // A rollout of the cluster that has not ended, beside the one that looks; empty: none.
   std::string other_rollout;
   bool other_works = false;       // it is not paused: what is seen of the cluster may be its work

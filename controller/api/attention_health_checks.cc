@@ -1,0 +1,94 @@
+// The part of AttentionMonitor that schedules the health checks, and records their results.
+#include <algorithm>
+#include <map>
+
+#include "common/base/log.h"
+#include "controller/api/attention_monitor.h"
+#include "controller/driver/targets.h"
+#include "controller/jobs/file_downgrade.h"
+
+namespace drover::api {
+namespace {
+
+constexpr Millis kSchedulerPeriod{1'000};
+constexpr size_t kMinChecksPerPeriod = 20;
+
+}  // namespace
+
+void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const jobs::Look& seen) {
+  rollout::World world = driver::ReportedWorld(*parts_.agents, cluster.spec, seen.version());
+  world.at = parts_.clock->Now();
+  const std::string downgrade = jobs::ReadFileDowngrade(*parts_.agents, cluster.spec, world);
+  std::unique_lock lock(mutex_);
+  if (!Load().ok()) return;
+  const auto is_current = [&] {
+    const auto known = state_.clusters.find(cluster.spec.name);
+    return known != state_.clusters.end() && known->second.file == cluster.file;
+  };
+  bool changed = false;
+  {
+    const std::lock_guard changes(changes_mutex_);
+    changed = changes_.clusters.contains(cluster.spec.name);
+  }
+  if (!is_current() && (!ReadClusters().ok() || !is_current())) return;
+  attention::Cluster& known = state_.clusters.at(cluster.spec.name);
+  if (changed && !ReadRollouts(cluster.spec.name, &known).ok()) return;
+  known.file_downgrade = downgrade;
+  known.sample = attention::NextSample(known, seen, parts_.clock->Now());
+  Advise(&known);
+  known.dashboards_faults = rollout::FindDashboardsFaults(cluster.spec, world);
+  if (!seen.version().empty())
+    known.dashboards = rollout::FindDashboardsMismatches(cluster.spec, world);
+  if (known.documents == 0 || seen.health().empty()) return;
+  lock.unlock();
+  const auto api = parts_.cluster_api(cluster.spec);
+  const std::optional<bool> is_empty = api.ok() ? (*api)->IsEmpty() : std::nullopt;
+  lock.lock();
+  if (is_empty.has_value() && is_current())
+    state_.clusters.at(cluster.spec.name).is_empty = *is_empty;
+}
+
+void AttentionMonitor::StartHealthChecks(jobs::ClusterLooks& looks, Millis interval) {
+  const std::lock_guard lock(mutex_);
+  state_.health_interval = interval;
+  timer_.Post([this, &looks] { RunDueChecks(looks); });
+}
+
+void AttentionMonitor::RunDueChecks(jobs::ClusterLooks& looks) {
+  timer_.Post([this, &looks] { RunDueChecks(looks); }, kSchedulerPeriod);
+  std::vector<jobs::ClusterToLookAt> batch;
+  {
+    const std::lock_guard lock(mutex_);
+    std::unique_lock changes(changes_mutex_);
+    const Time now = parts_.clock->Now();
+    const Millis interval = state_.health_interval;
+    if (changes_.affects_health || std::chrono::abs(now - state_.now) >= interval) {
+      changes.unlock();
+      if (const Status status = Evaluate().status(); !status.ok())
+        LogWarning("attention", Message(status));
+      changes.lock();
+    }
+    std::multimap<Time, const attention::Cluster*> due;  // least recently checked first
+    for (const auto& [name, cluster] : state_.clusters) {
+      if (checking_.contains(name) || !attention::HealthCheckIsDue(cluster, interval, now))
+        continue;
+      due.emplace(cluster.sample ? cluster.sample->at : Time(), &cluster);
+    }
+    // Spreads the checks of a large fleet over the interval.
+    const auto periods = static_cast<size_t>(std::max<int64_t>(1, interval / kSchedulerPeriod));
+    const size_t limit = kMinChecksPerPeriod + state_.clusters.size() / periods;
+    for (const auto& [at, cluster] : due) {
+      if (batch.size() == limit) break;
+      checking_.insert(cluster->spec.name);
+      batch.push_back({cluster->file, cluster->spec});
+    }
+  }
+  for (const jobs::ClusterToLookAt& cluster : batch) {
+    looks.Then(cluster, jobs::Depth::kHealth, [this, name = cluster.spec.name](const jobs::Look&) {
+      const std::lock_guard lock(changes_mutex_);
+      checking_.erase(name);
+    });
+  }
+}
+
+}  // namespace drover::api

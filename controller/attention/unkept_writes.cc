@@ -1,0 +1,34 @@
+
+#include "common/base/printed_commands.h"
+#include "common/base/words.h"
+#include "controller/attention/rules.h"
+
+namespace drover::attention {
+
+void AddUnkeptWritesItems(const State& state, Result* result) {
+  constexpr size_t kMostProblems = 5;
+  for (const auto& [name, cluster] : state.clusters) {
+    for (const rollout::UnkeptWrites& writes : cluster.unkept_writes) {
+      std::vector<std::string> reasons = writes.problems;
+      if (reasons.size() > kMostProblems) {
+        reasons.resize(kMostProblems);
+        reasons.push_back(std::to_string(writes.problems.size() - kMostProblems) + " more indexes");
+      }
+      if (reasons.empty()) reasons.emplace_back("they have not been copied yet");
+      if (!writes.is_latest)
+        reasons.emplace_back("a later upgrade or rollback has ended the chance to copy them");
+      const ItemText text{
+          "writes " + writes.rollback,
+          name + " lacks writes that are only in the retained data of rollback " + writes.rollback,
+          Joined(reasons, "; "),
+          writes.can_copy ? printed::KeepWrites(name) : "drover leftovers " + name};
+      pb::AttentionItem& item =
+          AddItem(pb::ATTENTION_KIND_ROLLOUT_PROBLEM, pb::SEVERITY_WARNING, text, Time(), result);
+      item.add_clusters(name);
+      item.set_rollout_id(writes.rollback);
+      item.set_dismissible(true);
+    }
+  }
+}
+
+}  // namespace drover::attention

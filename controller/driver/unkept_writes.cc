@@ -1,0 +1,66 @@
+#include "controller/driver/unkept_writes.h"
+
+#include "controller/driver/find_rollout.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/rollout/rollback/revert_plan.h"
+
+namespace drover::driver {
+namespace {
+
+StatusOr<rollout::WritesUpdated> ReplayEvents(store::RolloutStore& store,
+                                              const rollout::Rollout& rollback) {
+  constexpr size_t kEventsAtOnce = 1'000;
+  rollout::WritesUpdated update;
+  for (uint64_t since = rollback.sequence; update.state == rollout::WritesState::kWaiting;) {
+    DROVER_ASSIGN_OR_RETURN(auto events, store.ListRecords({}, since, kEventsAtOnce));
+    if (events.empty()) break;
+    since = events.back().sequence;
+    for (store::StoredRecord& event : events) {
+      auto& fields = event.record.fields;
+      if (event.record.kind == "leftover.removed" &&
+          update.state == rollout::WritesState::kWaiting &&
+          rollout::HoldsWritesOf(fields["path"].substr(fields["path"].rfind('/') + 1), rollback))
+        update.state = rollout::WritesState::kGivenUp;
+      if (event.record.kind != rollout::kWritesKeptEvent || fields["rollback"] != rollback.id.str())
+        continue;
+      for (const std::string& index : opensearch::Texts(fields["indexes"]))
+        update.copy.finished.push_back(index);
+      if (fields["complete"] == "true") update.state = rollout::WritesState::kKept;
+    }
+  }
+  return update;
+}
+
+}  // namespace
+
+StatusOr<std::vector<rollout::UnkeptWrites>> LoadUnkeptWrites(store::RolloutStore& store,
+                                                              const std::string& cluster) {
+  DROVER_ASSIGN_OR_RETURN(
+      const auto rollbacks,
+      store.FindEntries(
+          {.cluster = cluster, .ended_as = {rollout::Phase::kRolledBack}, .limit = 1}));
+  if (rollbacks.empty()) return std::vector<rollout::UnkeptWrites>();
+  DROVER_ASSIGN_OR_RETURN(const auto history, LoadHistory(store, cluster));
+  return FindUnkeptWrites(history);
+}
+
+StatusOr<std::map<RolloutId, rollout::WritesUpdated>> ReadWritesFromEvents(
+    store::RolloutStore& store) {
+  std::map<RolloutId, rollout::WritesUpdated> updates;
+  const auto entries = store.FindEntries({.ended_as = {rollout::Phase::kRolledBack}});
+  if (entries.status().code() == StatusCode::kUnimplemented) return updates;
+  DROVER_RETURN_IF_ERROR(entries.status());
+  for (const store::Entry& entry : *entries) {
+    const StatusOr<rollout::Rollout> rollback = store.LoadRollout(RolloutId(entry.id));
+    // A damaged record of the past does not keep the controller from starting.
+    if (rollback.status().code() == StatusCode::kDataLoss) continue;
+    DROVER_RETURN_IF_ERROR(rollback.status());
+    if (rollback->writes.state != rollout::WritesState::kUnrecorded ||
+        !CanKeepWrites(*rollback->plan))
+      continue;
+    DROVER_ASSIGN_OR_RETURN(updates[rollback->id], ReplayEvents(store, *rollback));
+  }
+  return updates;
+}
+
+}  // namespace drover::driver

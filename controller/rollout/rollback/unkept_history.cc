@@ -1,0 +1,55 @@
+#include "controller/rollout/rollback/unkept_history.h"
+
+#include "controller/rollout/rollback/revert_plan.h"
+
+namespace drover::rollout {
+namespace {
+
+// Newest first.
+std::vector<const Rollout*> RollbacksInEffect(const UpgradeHistory& history) {
+  std::vector<const Rollout*> rollbacks;
+  for (const Rollout& one : history.rollouts()) {
+    if (one.phase == Phase::kRolledBack && one.plan->undo &&
+        history.UndoneBy(one.plan->undo->rollout) == &one)
+      rollbacks.push_back(&one);
+  }
+  return rollbacks;
+}
+
+}  // namespace
+
+const Rollout* LatestRollback(const UpgradeHistory& history) {
+  const Rollout* upgrade = history.LastUpgrade();
+  const Rollout* undo = upgrade == nullptr ? nullptr : history.UndoneBy(upgrade->id.str());
+  if (undo == nullptr || undo->phase != Phase::kRolledBack) return nullptr;
+  const std::vector<const Rollout*> rollbacks = RollbacksInEffect(history);
+  return !rollbacks.empty() && history.Find(rollbacks.front()->plan->undo->rollout) != nullptr
+             ? rollbacks.front()
+             : undo;
+}
+
+std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history) {
+  std::vector<UnkeptWrites> found;
+  for (const Rollout* one : RollbacksInEffect(history)) {
+    if (one->writes.state != WritesState::kWaiting) continue;
+    const bool is_latest = one == LatestRollback(history);
+    found.push_back({one->id.str(), one->writes.copy.problems, is_latest,
+                     is_latest && !one->writes.copy.is_final});
+  }
+  return found;
+}
+
+bool HoldsWritesOf(const std::string& name, const Rollout& rollback) {
+  const std::string& first = rollback.plan->undo->first_attempt;
+  return name == RetainedName(first.empty() ? rollback.id : RolloutId(first));
+}
+
+WritesUpdated GiveUpWrites(const Rollout& rollback, const std::string& by) {
+  Record record;
+  record.kind = "writes.given_up";
+  record.text = by + " has given up the writes that are only in the retained data";
+  record.fields = {{"by", by}};
+  return {WritesState::kGivenUp, rollback.writes.copy, record};
+}
+
+}  // namespace drover::rollout

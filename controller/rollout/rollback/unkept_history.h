@@ -1,0 +1,29 @@
+// Which rollbacks of a cluster have writes that are neither kept nor given up.
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNKEPT_HISTORY_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNKEPT_HISTORY_H_
+
+#include <vector>
+
+#include "controller/rollout/event.h"
+#include "controller/rollout/planning/unkept_writes.h"
+#include "controller/rollout/rollback/upgrade_history.h"
+
+namespace drover::rollout {
+
+inline constexpr char kWritesKeptEvent[] = "writes.kept";
+
+// The one whose writes can be copied. Null if the last upgrade is in effect. The owner may have
+// gone on to roll back an earlier upgrade.
+const Rollout* LatestRollback(const UpgradeHistory& history);
+
+// Newest first. A revert brings them back.
+std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history);
+
+// Whether `name` is the retained data that has the rollback's writes.
+bool HoldsWritesOf(const std::string& name, const Rollout& rollback);
+
+WritesUpdated GiveUpWrites(const Rollout& rollback, const std::string& by);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNKEPT_HISTORY_H_
