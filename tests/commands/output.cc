@@ -142,6 +142,7 @@ std::optional<Ending> ReadEnding(const std::string& output) {
       {"; its last upgrade is already undone", Rule::kNothingToDo},
       {"Drover has not upgraded it", Rule::kNothingToDo},
       {"has already ended, and has changed nothing", Rule::kNothingToDo},
+      {"\ndismissed:", Rule::kNothingToDo},
       {"\nTo read the log:", Rule::kNothingToDo},
       {"\nTo go back:\n", Rule::kNothingToDo},
       {"there is nothing to repair", Rule::kNothingToDo}};

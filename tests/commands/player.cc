@@ -170,6 +170,8 @@ class Player {
     } else if (line == "delete snapshots") {
       for (const rollout::SnapshotView& one : site_.cluster.Snapshots())
         site_.cluster.DeleteSnapshot(one.repository, one.name, /*with_repository=*/false);
+    } else if (line == "record marks") {
+      site_.has_marks = true;
     } else if (line == "lock repository" || line == "unlock repository") {
       site_.is_repository_readable = verb == "unlock";
     } else if (verb == "race" && words.size() == 2) {

@@ -58,6 +58,7 @@ class Site {
   bool can_return = true;
   std::set<std::string> older_agents;  // their hosts
   bool is_repository_readable = true;
+  bool has_marks = false;  // rollbacks then offer a copy of the writes, which this world cannot run
   std::string busy_index;  // a client writes to it before each step that fills a new cluster
   std::function<void(Document)> on_shipped;
   // By host, the start time of a container that was removed. The next start is of a new one.

@@ -146,6 +146,7 @@ class SiteCluster final : public opensearch::ClusterApi {
     const auto lock = VirtualTime::Get().Lock();
     rollout::ClusterContents contents{.metadata = {}, .repositories_error = ""};
     contents.repositories = ListRepositories().value_or(contents.repositories);
+    contents.marks.is_read = site_.has_marks;
     if (!count) return contents;
     for (const auto& [index, all] : cluster_.Documents()) contents.documents[index] = all.size();
     return contents;

@@ -3,17 +3,20 @@
 
 import contextlib
 import json
+import re
 import sys
 import threading
 import unittest
 
 from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
-from drover_lab import check, drover, faults, hosts, images, secured, settings
+from drover_lab import check, distribution, drover, faults, hosts, images, knn, secured, settings
 from drover_lab.recording_client import PIPELINE, RecordingClient
 from drover_lab.shell import LabError, exclusive, wait_until, write_file
 from drover_lab.three_nodes import NAME, place
 from health_test import HealthCase
 from rehearsal_test import THREE, RehearsalCase, bulk
+from repair_test import SINGLE
+from safeguards_test import node
 from single_host_test import NEW, OLD
 
 PROBLEMS = 10
@@ -57,6 +60,94 @@ class OneNodeTest(RehearsalCase):
         client.begin_new_indexes()
         client.write(500)
         self.says(("rollback", ".", *KEEP), PROBLEMS, "0 documents created, 0 updated and 0 deleted")
+        self.assertEqual(client.differences(), set())
+
+
+class UnusualIndexTest(RehearsalCase):
+    def count(self, index):
+        return self.call("GET", f"/{index}/_count")["count"]
+
+    def shrink(self, target):
+        self.call("POST", f"/wide/_shrink/{target}?wait_for_active_shards=1", {"settings": {"index.blocks.write": None}})
+
+    def test_each_is_copied(self):
+        self.start_one(OLD)
+        self.call("PUT", "/wide", {"settings": {"number_of_shards": 2, "number_of_replicas": 0}})
+        bulk(self.client, "wide", ((str(n), {"n": n}) for n in range(1000)))
+        self.call("PUT", "/wide/_block/write")
+        self.shrink("shrunk")
+        self.call("PUT", "/huge", {"mappings": {"enabled": False}})
+        self.call("PUT", "/narrow", {"settings": {"max_result_window": 7}})
+        self.call("PUT", "/types")
+        self.says(("upgrade", ".", "--to", NEW, "--yes", "--accept-downtime", *NO_TRIAL), 0)
+        self.call("DELETE", "/shrunk/_doc/3")
+        self.call("PUT", "/shrunk/_doc/4", {"n": 44})
+        self.shrink("shrunk-later")
+        self.call("PUT", "/huge/_doc/large", {"blob": "x" * 20_000_000})
+        self.call("PUT", "/types/_doc/object", {"f": {"sub": 1}})
+        for index in ("huge", "narrow", "types", ".mine", "closed", "unreadable"):
+            bulk(self.client, index, ((str(n), {"n": n}) for n in range(50)))
+        self.call("POST", "/closed/_close")
+        self.call("PUT", "/unreadable/_settings", {"index.blocks.read": True})
+        self.says(("rollback", ".", "--yes", *NO_TRIAL), 0)
+        self.says(("status", "."), 0, "only in the retained data", "rollback . --keep-writes")
+        self.call("PUT", "/types/_doc/word", {"f": "word"})
+        ending = self.says(("rollback", ".", *KEEP), PROBLEMS, "1 document of types: the cluster has rejected the mapping of f.sub")
+        self.assertEqual((ending.count("not kept"), ending.count("--keep-writes")), (1, 0))
+        expected = {"shrunk": 999, "shrunk-later": 1000, "huge": 51, "narrow": 50, "types": 51, ".mine": 50, "closed": 50, "unreadable": 50}
+        self.assertEqual({index: self.count(index) for index in expected}, expected)
+        self.assertEqual(self.call("GET", "/shrunk/_source/4"), {"n": 44})
+        self.assertEqual(len(self.call("GET", "/huge/_source/large")["blob"]), 20_000_000)
+        status = self.says(("status", "."), 0, "types: the cluster has rejected")
+        self.assertNotIn("--keep-writes", status)
+        self.expect(self.type_hint(ending, r"dismiss writes \w+"), 0)
+        self.assertNotIn("retained data", self.says(("status", "."), 0))
+
+
+class LongVectorTest(RehearsalCase):
+    def test_an_index_of_3_on_2(self):
+        old, new = knn.VERSIONS
+        with exclusive():
+            knn.ensure(knn.VERSIONS)
+        self.start(node("opensearch", images.reference(old, knn.REPOSITORY), SINGLE, "DISABLE_SECURITY_PLUGIN=true"))
+        self.seed()
+        self.says(("upgrade", ".", "--to", new, "--yes", "--accept-downtime", *NO_TRIAL), 0)
+        field = {"type": "knn_vector", "dimension": 2, "data_type": "byte", "method": {"name": "hnsw", "engine": "lucene"}}
+        self.call("PUT", "/vectors", {"settings": {"index.knn": True, "number_of_shards": 3}, "mappings": {"properties": {"v": field}}})
+        self.assertIn("derived_source", json.dumps(self.call("GET", "/vectors/_settings")))
+        for n in range(20):
+            self.call("PUT", f"/vectors/_doc/{n}?routing=customer-{n}&refresh", {"v": [n, 1]})
+        self.says(("rollback", ".", *KEEP, *NO_TRIAL), 0, "20 documents created")
+        self.assertNotIn("derived_source", json.dumps(self.call("GET", "/vectors/_settings")))
+        for n in range(20):
+            self.assertEqual(self.call("GET", f"/vectors/_source/{n}?routing=customer-{n}"), {"v": [n, 1]})
+        nearest = self.call("POST", "/vectors/_search", {"size": 1, "query": {"knn": {"v": {"vector": [7, 1], "k": 1}}}})
+        self.assertEqual(nearest["hits"]["hits"][0]["_id"], "7")
+
+
+class LongRoleTest(HealthCase):
+    def test_the_permissions_of_the_manual_are_asked_for_and_suffice(self):
+        with exclusive():
+            distribution.ensure([OLD, NEW])
+        self.start(nodes=1, repository=distribution.REPOSITORY, rules=QUICK)
+        client = RecordingClient(self.spec.client)
+        client.write(300)
+        self.drover("upgrade", NAME, "--to", NEW, "--yes", "--accept-downtime", *NO_TRIAL)
+        client.begin_new_indexes()
+        client.write(300)
+        refusals = [self.drover("rollback", NAME, *KEEP, status=2)]
+        self.drover("rollback", NAME, "--yes", *NO_TRIAL)
+        refusals.append(self.drover("rollback", NAME, *KEEP, status=2))
+        manual = (distribution.ROLE.parents[2] / "docs/reference/permissions.md").read_text()
+        cluster, indexes = (re.findall(r"`(.+?)`", re.search(rf"(?m)^\| {scope} \|.*", manual)[0]) for scope in ("Cluster", "All indexes"))
+        for refusal in refusals:
+            self.assertEqual(set(re.findall(r"indices:[\w/*]+", refusal)), {*cluster, *indexes})
+            self.assertIn("--admin-certificate", refusal)
+        role = json.loads(distribution.ROLE.read_text())
+        role["cluster_permissions"] += cluster
+        role["index_permissions"][0]["allowed_actions"] += indexes
+        self.spec.client.call("PUT", "/_plugins/_security/api/roles/drover", role)
+        self.drover("rollback", NAME, *KEEP)
         self.assertEqual(client.differences(), set())
 
 
