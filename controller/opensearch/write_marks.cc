@@ -50,6 +50,22 @@ StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint chec
   return marks;
 }
 
+void NoteFirstTerms(RestClient& client, rollout::WriteMarks* marks) {
+  if (marks->indexes.empty()) return;
+  const nlohmann::json recoveries =
+      AskJson(
+          client,
+          {.path = "/_recovery?expand_wildcards=open,hidden&filter_path=*.shards.id,*.shards.type"})
+          .value_or(nlohmann::json());
+  for (auto& [name, index] : marks->indexes) {
+    for (const nlohmann::json& copy : At(recoveries, {name.c_str(), "shards"})) {
+      const uint64_t shard = Unsigned(At(copy, {"id"}));
+      if (At(copy, {"type"}) == "SNAPSHOT" && shard < index.shards.size())
+        index.shards[shard].is_first_term = true;
+    }
+  }
+}
+
 StatusOr<std::string> ReadHistory(RestClient& client, const ShardOfIndex& shard) {
   const std::string number = std::to_string(shard.second);
   DROVER_ASSIGN_OR_RETURN(

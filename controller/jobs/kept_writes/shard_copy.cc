@@ -32,7 +32,7 @@ class ShardCopier {
 
   Status Run() {
     const uint64_t mark = order_.backup.operations, end = order_.retained.operations;
-    if (order_.target.is_restored && mark > 0) DROVER_RETURN_IF_ERROR(FindBackupHistory());
+    if (order_.target.is_restored) DROVER_RETURN_IF_ERROR(FindBackupHistory());
     ShardReader reader(retained_,
                        {order_.index.name, order_.index.settings, order_.shard, mark, end},
                        /*with_source=*/true);
@@ -55,7 +55,7 @@ class ShardCopier {
  private:
   [[nodiscard]] bool IsOfBackup(const StoredDocument& present) const {
     return !history_.empty() && present.index == order_.index.name &&
-           present.sequence < order_.backup.operations;
+           (present.sequence < order_.backup.operations || present.term < first_term_);
   }
 
   // Volume backups keep the history, and a snapshot begins another one with the same documents. A
@@ -67,7 +67,10 @@ class ShardCopier {
         now == order_.retained.history || (!backup.history.empty() && now == restored.history);
     if (is_same && (restored.history.empty() || restored.operations >= backup.operations)) {
       history_ = now;
-    } else {
+      // A node that starts on a volume backup raises the term. A snapshot can have any.
+      if (restored.is_first_term) first_term_ = restored.term;
+      if (now == order_.retained.history) first_term_ = std::max<uint64_t>(backup.term, 1) + 1;
+    } else if (backup.operations > 0) {
       NoteNotKept(
           "Drover cannot tell which of its documents are from the backup, so it has copied no "
           "update or deletion",
@@ -164,7 +167,7 @@ class ShardCopier {
     for (size_t i = 0; i < documents.size(); ++i) {
       if (!present[i]) {
         result_.set_superseded(result_.superseded() + 1);
-      } else if (IsOfBackup(*present[i])) {
+      } else if (IsOfBackup(*present[i]) && present[i]->sequence < documents[i].sequence) {
         updates.push_back(Action("index", present[i]->index, documents[i], &*present[i]));
       } else {
         untouched[present[i]->index].first.push_back(std::move(documents[i]));
@@ -210,7 +213,7 @@ class ShardCopier {
   Status DeleteMissing() {
     ShardReader reader(
         [this](bool /*has_failed*/) { return live_; },
-        {order_.index.name, order_.target.settings, order_.shard, 0, order_.backup.operations},
+        {order_.index.name, order_.target.settings, order_.shard, 0, order_.retained.operations},
         /*with_source=*/false);
     for (;;) {
       DROVER_RETURN_IF_ERROR(order_.go_on(Millis(0)));
@@ -234,7 +237,8 @@ class ShardCopier {
   const std::shared_ptr<RestClient> live_;
   const ShardCopyOrder& order_;
   control::v1::KeptIndex& result_;
-  std::string history_;  // of the live shard; empty unless it continues the backup
+  std::string history_;      // of the live shard; empty unless it continues the backup
+  uint64_t first_term_ = 0;  // no write since the rollback has a lower one
 };
 
 }  // namespace

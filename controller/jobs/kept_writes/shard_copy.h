@@ -20,7 +20,8 @@ struct ShardCopyOrder {
 };
 
 // Adds to the counts of `result`, also if it fails. It may be repeated at any point. It changes or
-// deletes only documents of the backup: those below its mark, in a history that continues it.
+// deletes only documents of the backup: in a history that continues it, those below its mark or
+// below the first term since the rollback.
 Status CopyShard(const NodeAccess& retained, std::shared_ptr<opensearch::RestClient> live,
                  const ShardCopyOrder& order, control::v1::KeptIndex* result);
 

@@ -35,11 +35,11 @@ inline constexpr char kOmittedSecret[] = "<secret>";
 
 struct ShardMark {
   uint64_t operations = 0;  // its checkpoint plus one, so a later write has at least this _seq_no
-  // Its primary term. That only orders the copies of a shard: a restore can repeat a term.
-  uint64_t term = 0;
+  uint64_t term = 0;        // its primary term, which a restore from a snapshot can repeat
   // Its history_uuid; empty if unknown. A restore from a snapshot and a forced primary change it,
   // and can repeat sequence numbers.
   std::string history = {};
+  bool is_first_term = false;  // its primary is still the one that a restore has created
   bool operator==(const ShardMark&) const = default;
 };
 

@@ -146,19 +146,29 @@ class RandomPast {
     marks_ = has_marks ? MarksOf(retained) : rollout::WriteMarks{true};
     if (has_marks && Happens(8)) marks_.indexes["logs"].shards[0].history.clear();
     is_quiet = has_marks && Happens(2);
+    // Clients write between the marks and the backup.
+    const bool is_busy = Happens(2);
     if (!is_quiet) Live(shard, 10, 20);
+    if (is_quiet && is_busy) Traffic(shard, 20);
     const ModelShard backup = shard;
     deleted_by_clients.clear();
     Live(shard, 150, 6);
     if (!has_marks && Happens(2)) Shrink(shard);
     live->shard = backup;
     // A snapshot reuses the index metadata of an earlier one in its repository.
-    if (Happens(2)) Restore(live->shard, backup, Happens(2) ? earlier_.term : backup.term);
+    const bool is_snapshot = Happens(2), reuses_metadata = Happens(2) && !(is_quiet && is_busy);
+    ++live->shard.term;
+    if (is_snapshot) Restore(live->shard, backup, reuses_metadata ? earlier_.term : backup.term);
     after_rollback_ = true;
+    const uint64_t first_term = live->shard.term;
     Disturb();
     restored_ = MarksOf(live);
+    restored_.indexes["logs"].shards[0].is_first_term =
+        is_snapshot && live->shard.term == first_term;
     Disturb();
-    live->before_request = [this] { Disturb(); };
+    live->before_request = [this] {
+      if (Happens(8)) Disturb();
+    };
     if (Happens(3)) retained->longest_answer = 1'500;
   }
 
@@ -185,7 +195,7 @@ class RandomPast {
   const std::shared_ptr<ModelNode> retained = std::make_shared<ModelNode>();
   const std::shared_ptr<ModelNode> live = std::make_shared<ModelNode>();
   std::set<std::string> deleted_by_clients;  // on the newer version
-  bool is_quiet = false;  // nobody writes during the backup or after the rollback
+  bool is_quiet = false;  // nothing fails during the backup, and nobody writes after the rollback
 
  private:
   bool Happens(uint32_t one_in) { return random_() % one_in == 0; }
@@ -234,7 +244,10 @@ class RandomPast {
 
   // The rollback itself lets nobody restore an index.
   void Disturb() {
-    if (!is_quiet) restored_.is_read ? Live(live->shard, 4, 60) : Traffic(live->shard, 20);
+    if (is_quiet) return;
+    if (restored_.is_read) return Live(live->shard, 10, 30);
+    Traffic(live->shard, 20);
+    if (Happens(3)) ++live->shard.term;
   }
 
   std::mt19937 random_;

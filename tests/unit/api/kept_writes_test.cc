@@ -144,7 +144,7 @@ TEST_F(ShardCopyTest, AnUpdateWaitsAfterA429AndIsConditional) {
 
 TEST_F(ShardCopyTest, AWriteSinceTheRollbackWins) {
   retained_->answers = {Hits(1, Hit("a", 10, 2, R"(,"_source":{"n":1})"))};
-  live_->answers = {Item(409), R"({"docs":[)" + Hit("a", 10, 1, R"(,"_source":{"n":2})") + "]}"};
+  live_->answers = {Item(409), R"({"docs":[)" + Hit("a", 10, 2, R"(,"_source":{"n":2})") + "]}"};
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(result_.superseded(), 1U);
   EXPECT_EQ(result_.updated(), 0U);
@@ -152,7 +152,7 @@ TEST_F(ShardCopyTest, AWriteSinceTheRollbackWins) {
 
 TEST_F(ShardCopyTest, OnlyADocumentOfTheBackupIsDeleted) {
   retained_->answers = {Hits(0, ""), R"({"docs":[{"found":false}]})"};
-  live_->answers = {Hits(2, Hit("old", 3, 1) + "," + Hit("new", 10, 1)), Item(200)};
+  live_->answers = {Hits(2, Hit("old", 3, 1) + "," + Hit("new", 10, 2)), Item(200)};
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(live_->written,
             R"({"delete":{"_id":"old","_index":"logs","if_primary_term":1,"if_seq_no":3}})"
