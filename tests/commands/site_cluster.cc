@@ -147,8 +147,10 @@ class SiteCluster final : public opensearch::ClusterApi {
     rollout::ClusterContents contents{.metadata = {}, .repositories_error = ""};
     contents.repositories = ListRepositories().value_or(contents.repositories);
     contents.marks.is_read = site_.has_marks;
-    if (!count) return contents;
-    for (const auto& [index, all] : cluster_.Documents()) contents.documents[index] = all.size();
+    for (const auto& [index, all] : cluster_.Documents()) {
+      if (count) contents.documents[index] = all.size();
+      if (site_.has_marks) contents.marks.indexes[index].shards = {{all.size(), 1, "history"}};
+    }
     return contents;
   }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <tuple>
-#include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/rollback/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -39,10 +39,6 @@ ChangedIndex ChangesOf(const std::string& name, const rollout::IndexMarks& index
 }
 
 }  // namespace
-
-bool IsSystemIndex(const std::string& name, const rollout::IndexMarks& index) {
-  return index.is_system || rollout::IsPluginIndex(name);
-}
 
 std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& backup,
                                                  const std::vector<RetainedContents>& nodes) {

@@ -30,8 +30,6 @@ struct ChangedIndex {
   bool is_system = false;  // it belongs to its version, and is not copied
 };
 
-bool IsSystemIndex(const std::string& name, const rollout::IndexMarks& index);
-
 // By name; an index without changes is left out. Of equal copies, it takes that of the later node.
 std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& backup,
                                                  const std::vector<RetainedContents>& nodes);

@@ -1,5 +1,6 @@
 #include "controller/rollout/rollback/unkept_history.h"
 
+#include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/rollback/revert_plan.h"
 
 namespace drover::rollout {
@@ -16,7 +17,26 @@ std::vector<const Rollout*> RollbacksInEffect(const UpgradeHistory& history) {
   return rollbacks;
 }
 
+// False only if the marks at the stop show none. Its plan also counts what plugins have written.
+bool MayHaveClientsWrites(const Rollout& rollback) {
+  const Undo& undo = *rollback.plan->undo;
+  if (!rollback.inventory || !rollback.inventory->marks.is_read || !undo.first_attempt.empty() ||
+      !rollback.writes.copy.problems.empty())
+    return true;
+  for (const auto& [name, index] : rollback.inventory->marks.indexes) {
+    for (size_t i = 0; i < index.shards.size() && !IsSystemIndex(name, index); ++i) {
+      const ShardMark &now = index.shards[i], before = undo.expected.marks.Of(name, i);
+      if (now.operations != before.operations || now.history != before.history) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
+
+bool IsSystemIndex(const std::string& name, const IndexMarks& index) {
+  return index.is_system || IsPluginIndex(name);
+}
 
 const Rollout* LatestRollback(const UpgradeHistory& history) {
   const Rollout* upgrade = history.LastUpgrade();
@@ -31,7 +51,7 @@ const Rollout* LatestRollback(const UpgradeHistory& history) {
 std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history) {
   std::vector<UnkeptWrites> found;
   for (const Rollout* one : RollbacksInEffect(history)) {
-    if (one->writes.state != WritesState::kWaiting) continue;
+    if (one->writes.state != WritesState::kWaiting || !MayHaveClientsWrites(*one)) continue;
     const bool is_latest = one == LatestRollback(history);
     found.push_back({one->id.str(), one->writes.copy.problems, is_latest,
                      is_latest && !one->writes.copy.is_final});
