@@ -96,6 +96,7 @@ drover_lab_script(lab_keep_writes lab keep_writes_test.py ${PROJECT_BINARY_DIR}/
 drover_lab_script(lab_keep_writes_past lab keep_writes_test.py ${PROJECT_BINARY_DIR}/bin PastTest)
 drover_lab_script(lab_keep_writes_unusual lab keep_writes_test.py ${PROJECT_BINARY_DIR}/bin UnusualIndexTest)
 drover_lab_script(lab_keep_writes_plugins lab-all keep_writes_test.py ${PROJECT_BINARY_DIR}/bin LongVectorTest LongRoleTest)
+drover_lab_script(lab_keep_writes_small_host lab-all keep_writes_test.py ${PROJECT_BINARY_DIR}/bin LongSmallHostTest)
 drover_lab_script(lab_keep_writes_later lab-all keep_writes_test.py ${PROJECT_BINARY_DIR}/bin LongTest EarlierUpgradeTest)
 foreach(preset asan tsan)
   drover_lab_script(lab_${preset} lab-all sanitized_test.py ${PROJECT_SOURCE_DIR}/build/${preset}/bin)

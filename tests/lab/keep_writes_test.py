@@ -1,15 +1,17 @@
 #!/usr/bin/python3
 """`rollback --keep-writes` brings back what a recording client has written. Usage: keep_writes_test.py BIN [TEST...]"""
 
+import base64
 import contextlib
 import json
+import random
 import re
 import sys
 import threading
 import unittest
 
 from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
-from drover_lab import check, distribution, drover, faults, hosts, images, knn, secured, settings
+from drover_lab import check, distribution, drover, faults, hosts, images, knn, secured, settings, terminal
 from drover_lab.recording_client import PIPELINE, RecordingClient
 from drover_lab.shell import LabError, exclusive, wait_until, write_file
 from drover_lab.three_nodes import NAME, place
@@ -17,7 +19,7 @@ from health_test import HealthCase
 from rehearsal_test import THREE, RehearsalCase, bulk
 from repair_test import SINGLE
 from safeguards_test import node
-from single_host_test import NEW, OLD
+from single_host_test import BIN, HOST, NEW, OLD
 
 PROBLEMS = 10
 SECURED_THREE = "3.4.0"
@@ -123,6 +125,30 @@ class LongVectorTest(RehearsalCase):
             self.assertEqual(self.call("GET", f"/vectors/_source/{n}?routing=customer-{n}"), {"v": [n, 1]})
         nearest = self.call("POST", "/vectors/_search", {"size": 1, "query": {"knn": {"v": {"vector": [7, 1], "k": 1}}}})
         self.assertEqual(nearest["hits"]["hits"][0]["_id"], "7")
+
+
+class LongSmallHostTest(RehearsalCase):
+    def with_memory(self, mebibytes, *arguments):
+        """Drover's programs start again, and see that much available."""
+        self.end_programs()
+        meminfo = hosts.folder(HOST) / "meminfo"
+        write_file(meminfo, f"MemTotal: 4194304 kB\nMemAvailable: {mebibytes * 1024} kB\n")
+        argv = ["unshare", "-m", "sh", "-c", 'mount --bind "$0" /proc/meminfo && exec "$@"', str(meminfo), str(BIN / "drover"), *arguments]
+        return terminal.execute(HOST, argv, self.directory, self.variables)
+
+    def test_the_largest_document_with_little_memory(self):
+        self.start(node("opensearch", images.reference(OLD), SINGLE).replace("-Xms256m -Xmx256m", "-Xms2g -Xmx2g"))
+        self.seed()
+        self.says(("upgrade", ".", "--to", NEW, "--yes", "--accept-downtime", *NO_TRIAL), 0)
+        self.call("PUT", "/huge", {"mappings": {"enabled": False}})
+        blob = base64.b64encode(random.randbytes(74_000_000)).decode()
+        self.call("PUT", "/huge/_doc/large", {"blob": blob})
+        self.call("PUT", "/huge/_doc/small", {})
+        before = self.snapshot()
+        self.expect(self.with_memory(1300, "rollback", ".", *KEEP, *NO_TRIAL), 2, "has 1300 MiB of memory available")
+        self.assertEqual(self.snapshot(), before)
+        self.expect(self.with_memory(1536, "rollback", ".", *KEEP, *NO_TRIAL), 0, "2 documents created")
+        self.assertTrue(self.call("GET", "/huge/_source/large")["blob"] == blob)
 
 
 class LongRoleTest(HealthCase):

@@ -48,17 +48,23 @@ StatusOr<Documents> ShardReader::ReadWindow(uint64_t to, bool with_source) {
   }
 }
 
+Status ShardReader::ReadSource(opensearch::StoredDocument* document) {
+  DROVER_ASSIGN_OR_RETURN(const auto client, node_(/*has_failed=*/false));
+  auto found = GetDocuments(*client, range_.index, {document, 1}, /*with_source=*/true);
+  if (!found.ok()) {
+    last_failure_ = Message(found.status());
+    return node_(/*has_failed=*/true).status();
+  }
+  if (auto& stored = found->front()) document->source = std::move(stored->source);
+  return OkStatus();
+}
+
 StatusOr<Documents> ShardReader::ReadSingly() {
   Documents page;
   for (size_t bytes = 0; !listed_.empty() && bytes < kWindowBytes; listed_.pop_back()) {
-    DROVER_ASSIGN_OR_RETURN(const auto client, node_(/*has_failed=*/false));
-    auto found = GetDocuments(*client, range_.index, {&listed_.back(), 1}, /*with_source=*/true);
-    if (found.ok() && found->front()) {
-      listed_.back().source = std::move(found->front()->source);
-    } else {
-      last_failure_ = found.ok() ? "its shard does not find it by ID" : Message(found.status());
-      DROVER_RETURN_IF_ERROR(node_(/*has_failed=*/true).status());
-    }
+    // The first failure may be the connection's.
+    for (int attempt = 0; attempt < 2 && listed_.back().source.empty(); ++attempt)
+      DROVER_RETURN_IF_ERROR(ReadSource(&listed_.back()));
     bytes += page.emplace_back(std::move(listed_.back())).source.size();
   }
   return page;

@@ -43,6 +43,8 @@ class ShardReader {
  private:
   StatusOr<opensearch::Documents> ReadWindow(uint64_t to, bool with_source);
   StatusOr<opensearch::Documents> ReadSingly();
+  // An error only if the node is lost.
+  Status ReadSource(opensearch::StoredDocument* document);
 
   const NodeAccess node_;
   ShardRange range_;  // what is left
@@ -50,7 +52,7 @@ class ShardReader {
   const uint64_t largest_;
   uint64_t window_;
   opensearch::Documents listed_;  // of a window that could not be read at once
-  std::string last_failure_;
+  std::string last_failure_ = "they have no _source";
 };
 
 }  // namespace drover::jobs

@@ -32,7 +32,7 @@ StatusOr<std::vector<WriteResult>> SendOneBulk(RestClient& client, std::string l
     return std::vector(count, WriteResult{.status = kTooLarge, .error = "413 (request too large)"});
   const StatusOr<nlohmann::json> answer = sent.ok() ? SuccessJson(request, *sent) : sent.status();
   if (answer.status().code() == StatusCode::kUnavailable)
-    return std::vector(count, WriteResult{.status = kNoAnswer});
+    return std::vector(count, WriteResult{.status = kNoAnswer, .error = "429, or no answer"});
   DROVER_RETURN_IF_ERROR(answer.status());
   std::vector<WriteResult> results;
   for (const nlohmann::json& item : At(*answer, {"items"})) {
@@ -61,8 +61,14 @@ StatusOr<std::vector<WriteResult>> WriteInBulk(RestClient& client,
   std::iota(open.begin(), open.end(), 0);
   size_t most_bytes = kBulkBytes;
   for (Millis delay{}; !open.empty();) {
-    if (delay > kLongestBackoff)
-      return Unavailable("the cluster has taken no writes for two minutes");
+    if (delay > kLongestBackoff) {
+      if (actions[open[0]].size() <= kBulkBytes)
+        return Unavailable("the cluster has taken no writes for two minutes");
+      // It was sent alone, and may be too large for the heap.
+      open.pop_front();
+      delay = Millis(0);
+      continue;
+    }
     DROVER_RETURN_IF_ERROR(before(delay));
     std::vector<size_t> batch;
     std::string lines;

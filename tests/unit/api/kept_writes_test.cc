@@ -142,6 +142,22 @@ TEST_F(ShardCopyTest, AnUpdateWaitsAfterA429AndIsConditional) {
   EXPECT_THAT(live_->written, HasSubstr("\"if_primary_term\":1,\"if_seq_no\":3}}\n{\"n\":1.10}\n"));
 }
 
+TEST_F(ShardCopyTest, ADocumentThatCannotBeReadOrWrittenDoesNotStopTheNext) {
+  const std::string large = R"(,"_source":{"n":")" + std::string(size_t{9} << 20, 'x') + R"("})";
+  retained_->answers = {
+      "too long",
+      Hits(3, Hit("unread", 10, 2) + "," + Hit("large", 10, 2) + "," + Hit("small", 10, 2)),
+      "too long",
+      "too long",
+      R"({"docs":[)" + Hit("large", 10, 2, large) + "]}",
+      R"({"docs":[)" + Hit("small", 10, 2, R"(,"_source":{})") + "]}"};
+  live_->answers.assign(9, Item(429));
+  live_->answers.push_back(Item(201));
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(result_.created(), 1U);
+  EXPECT_EQ(result_.not_kept(), 2U);
+}
+
 TEST_F(ShardCopyTest, AWriteSinceTheRollbackWins) {
   retained_->answers = {Hits(1, Hit("a", 10, 2, R"(,"_source":{"n":1})"))};
   live_->answers = {Item(409), R"({"docs":[)" + Hit("a", 10, 2, R"(,"_source":{"n":2})") + "]}"};
