@@ -24,6 +24,7 @@ void AddUnkeptWritesItems(const State& state, Result* result) {
           writes.can_copy ? printed::KeepWrites(name) : "drover leftovers " + name};
       pb::AttentionItem& item =
           AddItem(pb::ATTENTION_KIND_ROLLOUT_PROBLEM, pb::SEVERITY_WARNING, text, Time(), result);
+      if (writes.can_copy) item.set_purpose(pb::ACTION_PURPOSE_KEEP_WRITES);
       item.add_clusters(name);
       item.set_rollout_id(writes.rollback);
       item.set_dismissible(true);

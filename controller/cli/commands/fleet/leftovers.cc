@@ -1,9 +1,8 @@
 #include <optional>
 #include <vector>
 
-#include "common/base/printed_commands.h"
+#include "controller/cli/attention_list.h"
 #include "controller/cli/commands/commands.h"
-#include "controller/cli/commands/rollouts/keep_writes.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
 #include "controller/cli/render/text.h"
@@ -77,6 +76,17 @@ std::string NotThere(const v1::ListLeftoversResponse& listed, const Place& place
          place.project + "/" + place.service + "; list it with: drover leftovers";
 }
 
+void WarnOfUnkeptWrites(Session& session, const std::string& cluster) {
+  std::optional<v1::GetAttentionResponse> attention;
+  if (!FetchAttention(session, attention).ok() || !attention) return;
+  for (const v1::AttentionItem& item : attention->items()) {
+    if (item.subject() != "writes " + item.rollout_id() || item.clusters(0) != cluster) continue;
+    session.Say(Sanitize(item.summary() + ": " + item.reason()), Tone::kWarn);
+    if (item.purpose() == v1::ACTION_PURPOSE_KEEP_WRITES)
+      session.Say("To keep them first: " + Sanitize(item.command()), Tone::kWarn);
+  }
+}
+
 Exit Remove(Session& session, const LeftoverArgs& args) {
   const std::optional<Place> place = ParsePlace(args.place);
   if (!place) {
@@ -106,10 +116,7 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
   } else if (one.kind() == v1::LEFTOVER_KIND_KEPT_VOLUME) {
     session.Say("\nThis data was set aside by a rollback, and may hold writes that it discarded.",
                 Tone::kWarn);
-    if (RetainedWithWrites(session, one.cluster()) == one.name())
-      session.Say("Its writes have not all been kept. To do that first: " +
-                      printed::KeepWrites(one.cluster()),
-                  Tone::kWarn);
+    WarnOfUnkeptWrites(session, one.cluster());
   } else if (!one.rollout().empty() && !one.temporary()) {
     session.Say("\nWithout it, a rollback of " + Sanitize(one.rollout()) + " may be impossible.",
                 Tone::kWarn);

@@ -86,11 +86,4 @@ Exit RollBackAndKeepWrites(Session& session, const std::string& cluster, const R
                                                        : Exit::kError;
 }
 
-std::string RetainedWithWrites(Session& session, const std::string& cluster) {
-  v1::KeepWritesResponse plan;
-  return !cluster.empty() && CallKeepWrites(session, cluster, /*dry_run=*/true, plan).ok()
-             ? plan.retained()
-             : "";
-}
-
 }  // namespace drover::cli

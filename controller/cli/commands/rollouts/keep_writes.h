@@ -13,9 +13,6 @@ namespace drover::cli {
 Exit RollBackAndKeepWrites(Session& session, const std::string& cluster, const RollBackArgs& args,
                            const std::function<Exit()>& roll_back);
 
-// The name of the retained data whose writes can still be kept; empty if there is none.
-std::string RetainedWithWrites(Session& session, const std::string& cluster);
-
 }  // namespace drover::cli
 
 #endif  // DROVER_CONTROLLER_CLI_COMMANDS_ROLLOUTS_KEEP_WRITES_H_
