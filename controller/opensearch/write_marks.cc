@@ -10,6 +10,33 @@ std::string HistoryOf(const nlohmann::json& copy) {
   return Text(At(copy, {"commit", "user_data", "history_uuid"}));
 }
 
+// Null if the statistics lack it.
+const nlohmann::json& PrimaryOf(const nlohmann::json& stats, const ShardOfIndex& shard) {
+  const std::string number = std::to_string(shard.second);
+  for (const auto& copy : At(stats, {"indices", shard.first.c_str(), "shards", number.c_str()})) {
+    if (Truth(At(copy, {"routing", "primary"}))) return copy;
+  }
+  return At(stats, {""});
+}
+
+std::vector<ShardOfIndex> ReadRestoredShards(RestClient& client, const rollout::WriteMarks& marks) {
+  std::vector<ShardOfIndex> shards;
+  if (marks.indexes.empty()) return shards;
+  const nlohmann::json recoveries =
+      AskJson(
+          client,
+          {.path = "/_recovery?expand_wildcards=open,hidden&filter_path=*.shards.id,*.shards.type"})
+          .value_or(nlohmann::json());
+  for (const auto& [name, index] : marks.indexes) {
+    for (const nlohmann::json& copy : At(recoveries, {name.c_str(), "shards"})) {
+      const uint64_t shard = Unsigned(At(copy, {"id"}));
+      if (At(copy, {"type"}) == "SNAPSHOT" && shard < index.shards.size())
+        shards.emplace_back(name, shard);
+    }
+  }
+  return shards;
+}
+
 }  // namespace
 
 StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint checkpoint,
@@ -38,31 +65,40 @@ StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint chec
       const std::string number = std::to_string(shard);
       rollout::ShardMark& own = mark.shards.emplace_back();
       own.term = Unsigned(At(index, {"primary_terms", number.c_str()}));
-      for (const auto& copy : At(stats, {"indices", name.c_str(), "shards", number.c_str()})) {
-        const nlohmann::json& reached = At(copy, {"seq_no", field});
-        if (!Truth(At(copy, {"routing", "primary"})) || !reached.is_number()) continue;
-        own.operations = static_cast<uint64_t>(std::max<int64_t>(Integer(reached) + 1, 0));
-        own.history = HistoryOf(copy);
-        if (started != nullptr) started->emplace(name, shard);
-      }
+      const nlohmann::json& primary = PrimaryOf(stats, {name, shard});
+      const nlohmann::json& reached = At(primary, {"seq_no", field});
+      if (!reached.is_number()) continue;
+      own.operations = static_cast<uint64_t>(std::max<int64_t>(Integer(reached) + 1, 0));
+      own.history = HistoryOf(primary);
+      if (started != nullptr) started->emplace(name, shard);
     }
   }
   return marks;
 }
 
-void NoteFirstTerms(RestClient& client, rollout::WriteMarks* marks) {
-  if (marks->indexes.empty()) return;
-  const nlohmann::json recoveries =
-      AskJson(
-          client,
-          {.path = "/_recovery?expand_wildcards=open,hidden&filter_path=*.shards.id,*.shards.type"})
-          .value_or(nlohmann::json());
-  for (auto& [name, index] : marks->indexes) {
-    for (const nlohmann::json& copy : At(recoveries, {name.c_str(), "shards"})) {
-      const uint64_t shard = Unsigned(At(copy, {"id"}));
-      if (At(copy, {"type"}) == "SNAPSHOT" && shard < index.shards.size())
-        index.shards[shard].is_first_term = true;
-    }
+// The order of the requests matters: a write is counted before the global checkpoint passes it, and
+// the last one confirms that no counter has been reset.
+void NoteRestoredShards(RestClient& client, rollout::WriteMarks* marks) {
+  if (ReadRestoredShards(client, *marks).empty()) return;
+  const auto stats = AskJson(
+      client,
+      {.path = "/_stats/"
+               "indexing?level=shards&expand_wildcards=open,hidden&filter_path=indices.*.shards.*."
+               "routing.primary,indices.*.shards.*.indexing,indices.*.shards.*.seq_no"});
+  if (!stats.ok()) return;
+  for (const ShardOfIndex& shard : ReadRestoredShards(client, *marks)) {
+    const nlohmann::json& counted = At(PrimaryOf(*stats, shard), {"indexing"});
+    const nlohmann::json& highest = At(PrimaryOf(*stats, shard), {"seq_no", "max_seq_no"});
+    if (counted.is_null() || highest.is_null()) continue;
+    const uint64_t done =
+        Unsigned(At(counted, {"index_total"})) + Unsigned(At(counted, {"delete_total"}));
+    // Some failures take a number.
+    const uint64_t tried = done + Unsigned(At(counted, {"index_failed"}));
+    const auto reached = static_cast<uint64_t>(Integer(highest) + 1);
+    rollout::ShardMark& mark = marks->indexes[shard.first].shards[shard.second];
+    mark.is_first_term = true;
+    mark.least_restored = mark.operations - std::min(mark.operations, tried);
+    mark.most_restored = reached - std::min(reached, done);
   }
 }
 
@@ -73,9 +109,7 @@ StatusOr<std::string> ReadHistory(RestClient& client, const ShardOfIndex& shard)
       AskJson(client,
               {.path = "/" + Escape(shard.first) +
                        "/_stats/docs?level=shards&filter_path=indices.*.shards." + number}));
-  for (const auto& copy : At(stats, {"indices", shard.first.c_str(), "shards", number.c_str()})) {
-    if (Truth(At(copy, {"routing", "primary"})) && !HistoryOf(copy).empty()) return HistoryOf(copy);
-  }
+  if (std::string history = HistoryOf(PrimaryOf(stats, shard)); !history.empty()) return history;
   return Unavailable("its shard " + number + " has no started primary");
 }
 

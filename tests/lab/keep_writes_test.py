@@ -195,12 +195,12 @@ class EarlierUpgradeTest(RehearsalCase):
 
 class PastTest(HealthCase):
     @contextlib.contextmanager
-    def eager_client(self, index):
+    def eager_client(self, index, pause=0.05):
         """Writes new documents whenever the older version takes them. Yields the acknowledged IDs."""
         acknowledged, stopped = [], threading.Event()
 
         def write():
-            while not stopped.wait(0.05):
+            while not stopped.wait(pause):
                 with contextlib.suppress(LabError):
                     if self.spec.client.call("GET", "/", timeout=2)["version"]["number"] == OLD:
                         self.spec.client.call("PUT", f"/{index}/_doc/fresh-{len(acknowledged)}", {"n": 0})
@@ -215,7 +215,7 @@ class PastTest(HealthCase):
 
     def ids(self, index):
         self.spec.client.call("POST", f"/{index}/_refresh")
-        return {hit["_id"] for hit in self.spec.client.call("GET", f"/{index}/_search?size=10000")["hits"]["hits"]}
+        return {hit["_id"] for hit in self.spec.client.call("GET", f"/{index}/_search?size=10000&_source=false")["hits"]["hits"]}
 
     def test_an_earlier_snapshot_and_a_replaced_history(self):
         """The restore repeats the primary term of the earlier snapshot. `rewound` keeps its UUID, and repeats sequence numbers."""
@@ -225,7 +225,7 @@ class PastTest(HealthCase):
         self.drover("cluster", "apply", str(file))
         client, downtime = self.spec.client, ("--yes", "--accept-downtime", *NO_TRIAL)
         first = {f"first-{n}" for n in range(10)}
-        for index in ("shop", "rewound"):
+        for index in ("shop", "rewound", "busy"):
             client.call("PUT", f"/{index}", {"settings": {"number_of_replicas": 0}})
             bulk(client, index, ((one, {"n": 1}) for one in first))
         self.drover("restart", NAME, *downtime)
@@ -233,16 +233,21 @@ class PastTest(HealthCase):
                                    for one in client.call("GET", f"/_snapshot/{name}/_all")["snapshots"]]
         bulk(client, "rewound", ((f"second-{n}", {"n": 2}) for n in range(90)))
         backup = self.ids("rewound")
-        self.drover("upgrade", NAME, "--to", NEW, *downtime)
+        # Its last documents before the snapshot are above the mark, and have the term that the restore repeats.
+        with self.eager_client("busy", pause=0.002) as busy:
+            self.drover("upgrade", NAME, "--to", NEW, *downtime)
+        client.call("POST", "/busy/_bulk", "".join(json.dumps({"delete": {"_id": one}}) + "\n" for one in self.ids("busy")).encode())
         client.call("POST", "/rewound/_close")
         client.call("POST", f"/_snapshot/{repository}/{earlier}/_restore?wait_for_completion", {"indices": "rewound"})
         newer = {f"newer-{n}" for n in range(200)}
         for index in ("shop", "rewound"):
             bulk(client, index, ((one, {"n": 3}) for one in newer))
             client.call("DELETE", f"/{index}/_doc/first-0")
+        client.call("PUT", "/busy/_doc/0", {"n": -1})
         with self.eager_client("shop") as acknowledged:
             ending = self.drover("rollback", NAME, "--tier", "3", *KEEP, *NO_TRIAL, status=None)
-        self.assertTrue(acknowledged)
+        self.assertTrue(acknowledged and busy)
+        self.assertEqual(self.ids("busy"), {"0"})
         self.assertEqual(set(acknowledged) - self.ids("shop"), set())
         self.assertEqual({one for one in self.ids("shop") if not one.startswith("fresh")}, (first | newer) - {"first-0"})
         self.assertEqual(self.ids("rewound"), backup)

@@ -127,13 +127,12 @@ class WriteKeeper {
   }
 
   Status CopyChanges(const std::string& name, const ChangedShard& shard, KeptIndex* result) {
-    ShardCopyOrder order{.index = {},
-                         .target = {},
-                         .shard = shard.shard,
-                         .backup = shard.backup,
-                         .retained = shard.retained,
-                         .restored = plan_.writes.restored.Of(name, shard.shard),
-                         .go_on = [this, result](Millis delay) { return GoOn(*result, delay); }};
+    ShardCopyOrder order{
+        .index = {},
+        .target = {},
+        .shard = shard.shard,
+        .marks = {shard.backup, shard.retained, plan_.writes.restored.Of(name, shard.shard)},
+        .go_on = [this, result](Millis delay) { return GoOn(*result, delay); }};
     DROVER_ASSIGN_OR_RETURN(order.index, OpenForReading(node_->client(), name));
     const auto backup = plan_.marks.indexes.find(name);
     DROVER_ASSIGN_OR_RETURN(

@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <future>
 #include <map>
+#include <span>
 #include <utility>
 
-#include <span>
+#include "common/base/quoting.h"
 #include "controller/jobs/kept_writes/not_kept.h"
 #include "controller/opensearch/documents/bulk_writer.h"
 #include "controller/opensearch/observe.h"
@@ -23,6 +24,7 @@ using opensearch::RestClient;
 using opensearch::StoredDocument;
 using opensearch::WriteResult;
 using Results = std::vector<WriteResult>;
+using ById = std::map<std::string, const StoredDocument*>;  // within a page
 
 class ShardCopier {
  public:
@@ -31,8 +33,11 @@ class ShardCopier {
       : retained_(retained), live_(std::move(live)), order_(order), result_(*result) {}
 
   Status Run() {
-    const uint64_t mark = order_.backup.operations, end = order_.retained.operations;
-    if (order_.target.is_restored) DROVER_RETURN_IF_ERROR(FindBackupHistory());
+    const uint64_t mark = order_.marks.backup.operations, end = order_.marks.retained.operations;
+    if (order_.target.is_restored) {
+      DROVER_ASSIGN_OR_RETURN(history_, ReadLiveHistory());
+      if (mark > 0 && !order_.marks.ContinuesBackup(history_)) NoteUnknownOrigin(0);
+    }
     ShardReader reader(retained_,
                        {order_.index.name, order_.index.settings, order_.shard, mark, end},
                        /*with_source=*/true);
@@ -49,34 +54,25 @@ class ShardCopier {
       page = next.get();
     }
     // A deletion takes a sequence number too, and leaves no document with it.
-    return !history_.empty() && seen < end - mark ? DeleteMissing() : OkStatus();
+    return order_.target.is_restored && seen < end - mark ? DeleteMissing() : OkStatus();
   }
 
  private:
-  [[nodiscard]] bool IsOfBackup(const StoredDocument& present) const {
-    return !history_.empty() && present.index == order_.index.name &&
-           (present.sequence < order_.backup.operations || present.term < first_term_);
+  [[nodiscard]] bool IsInRestoredIndex(const StoredDocument& present) const {
+    return order_.target.is_restored && present.index == order_.index.name;
   }
 
-  // Volume backups keep the history, and a snapshot begins another one with the same documents. A
-  // mark of release 0.1.0 has none, so only the first can be recognized.
-  Status FindBackupHistory() {
-    DROVER_ASSIGN_OR_RETURN(const std::string now, ReadLiveHistory());
-    const rollout::ShardMark &backup = order_.backup, &restored = order_.restored;
-    const bool is_same =
-        now == order_.retained.history || (!backup.history.empty() && now == restored.history);
-    if (is_same && (restored.history.empty() || restored.operations >= backup.operations)) {
-      history_ = now;
-      // A node that starts on a volume backup raises the term. A snapshot can have any.
-      if (restored.is_first_term) first_term_ = restored.term;
-      if (now == order_.retained.history) first_term_ = std::max<uint64_t>(backup.term, 1) + 1;
-    } else if (backup.operations > 0) {
-      NoteNotKept(
-          "Drover cannot tell which of its documents are from the backup, so it has copied no "
-          "update or deletion",
-          0, false, &result_);
-    }
-    return OkStatus();
+  [[nodiscard]] Origin OriginOf(const StoredDocument& present) const {
+    return IsInRestoredIndex(present)
+               ? order_.marks.OriginOf(history_, present.sequence, present.term)
+               : Origin::kSinceRollback;
+  }
+
+  void NoteUnknownOrigin(uint64_t documents) {
+    NoteNotKept(
+        "Drover cannot tell whether some documents are from the backup or were written since the "
+        "rollback, so it has not updated or deleted them",
+        documents, false, &result_);
   }
 
   StatusOr<std::string> ReadLiveHistory() {
@@ -114,17 +110,9 @@ class ShardCopier {
     return static_cast<uint64_t>(std::ranges::count_if(results, &WriteResult::IsDone));
   }
 
-  // Returns how many took effect. In a conflict, a client was faster.
-  StatusOr<uint64_t> CountConflicts(StatusOr<Results> sent) {
-    DROVER_ASSIGN_OR_RETURN(const Results results, std::move(sent));
-    result_.set_superseded(result_.superseded() + static_cast<uint64_t>(std::ranges::count_if(
-                                                      results, &WriteResult::IsConflict)));
-    return CountDone(results);
-  }
-
-  // By ID. Nothing for an index, where a conflict shows that a document is present.
-  StatusOr<std::map<std::string, StoredDocument>> FindInStream(const Documents& page) {
-    std::map<std::string, StoredDocument> present;
+  // In any of its indexes. Nothing for a plain index, where a conflict shows that an ID is taken.
+  StatusOr<Documents> FindInStream(const Documents& page) {
+    Documents present;
     if (order_.index.stream.empty()) return present;
     json ids = json::array();
     for (const StoredDocument& one : page) ids.push_back(one.id);
@@ -136,96 +124,134 @@ class ShardCopier {
     for (;;) {
       DROVER_ASSIGN_OR_RETURN(const Documents hits, reader.NextDocuments());
       if (hits.empty()) return present;
-      for (const StoredDocument& hit : hits) {
-        if (hit.index == order_.index.name || !present.contains(hit.id)) present[hit.id] = hit;
+      present.insert(present.end(), hits.begin(), hits.end());
+    }
+  }
+
+  // Takes those out of `open` that are equal to one of `present`. An answer may be too long, and a
+  // document that cannot be read counts as different.
+  void TakeEqual(std::span<const StoredDocument> present, ById* open) {
+    if (present.empty()) return;
+    const auto other = std::ranges::find_if(
+        present, [&](const auto& one) { return one.index != present[0].index; });
+    auto split = static_cast<size_t>(other - present.begin());
+    if (other == present.end()) {
+      const auto found = GetDocuments(*live_, present[0].index, present, /*with_source=*/true);
+      for (size_t i = 0; found.ok() && i < found->size(); ++i) {
+        const auto wanted = open->find(present[i].id);
+        const auto& stored = (*found)[i];
+        if (wanted == open->end() || !stored || stored->source != wanted->second->source) continue;
+        open->erase(wanted);
+        result_.set_present(result_.present() + 1);
       }
+      split = present.size() / 2;
+      if (found.status().code() != StatusCode::kFailedPrecondition || split == 0) return;
     }
+    TakeEqual(present.first(split), open);
+    TakeEqual(present.subspan(split), open);
   }
 
-  // `present` are in one live index, and have the IDs of `documents`. It only decides how they are
-  // counted, so one that cannot be read counts as different.
-  void CountUntouched(std::span<const StoredDocument> documents,
-                      std::span<const StoredDocument> present) {
-    const auto found = GetDocuments(*live_, present[0].index, present, /*with_source=*/true);
-    if (const size_t half = documents.size() / 2;
-        found.status().code() == StatusCode::kFailedPrecondition && half > 0) {
-      CountUntouched(documents.first(half), present.first(half));
-      CountUntouched(documents.subspan(half), present.subspan(half));
-      return;
-    }
-    for (size_t i = 0; i < documents.size(); ++i) {
-      const bool is_equal = found.ok() && (*found)[i] && (*found)[i]->source == documents[i].source;
-      is_equal ? result_.set_present(result_.present() + 1)
-               : result_.set_superseded(result_.superseded() + 1);
-    }
-  }
-
-  // The live cluster has the IDs of `documents`, or had them a moment ago.
-  Status Update(Documents documents, const std::vector<std::optional<StoredDocument>>& present) {
+  // `present` have taken the IDs of `open`. One that is missing there has just been deleted.
+  Status Update(ById open, Documents present) {
     std::vector<std::string> updates;
-    std::map<std::string, std::pair<Documents, Documents>> untouched;  // by live index
-    for (size_t i = 0; i < documents.size(); ++i) {
-      if (!present[i]) {
-        result_.set_superseded(result_.superseded() + 1);
-      } else if (IsOfBackup(*present[i]) && present[i]->sequence < documents[i].sequence) {
-        updates.push_back(Action("index", present[i]->index, documents[i], &*present[i]));
-      } else {
-        untouched[present[i]->index].first.push_back(std::move(documents[i]));
-        untouched[present[i]->index].second.push_back(*present[i]);
+    std::erase_if(present, [&](const StoredDocument& one) {
+      const StoredDocument& wanted = *open.at(one.id);
+      if (OriginOf(one) != Origin::kBackup || one.sequence >= wanted.sequence) return false;
+      updates.push_back(Action("index", one.index, wanted, &one));
+      open.erase(one.id);
+      return true;
+    });
+    TakeEqual(present, &open);
+    for (const StoredDocument& one : present) {
+      if (!open.contains(one.id)) continue;
+      if (!order_.index.stream.empty() && !IsInRestoredIndex(one)) {
+        NoteNotKept(
+            "the write index of its data stream has other documents with their IDs; to add them "
+            "beside those, send POST /" +
+                UrlWord(order_.index.stream) + "/_rollover",
+            open.erase(one.id), true, &result_);
+      } else if (OriginOf(one) != Origin::kSinceRollback) {
+        NoteUnknownOrigin(open.erase(one.id));
       }
     }
-    for (const auto& [index, both] : untouched) CountUntouched(both.first, both.second);
-    DROVER_ASSIGN_OR_RETURN(const uint64_t updated, CountConflicts(ChangeBackupDocuments(updates)));
-    result_.set_updated(result_.updated() + updated);
+    DROVER_ASSIGN_OR_RETURN(const Results results, ChangeBackupDocuments(updates));
+    result_.set_updated(result_.updated() + CountDone(results));
+    // In a conflict, a client was faster.
+    result_.set_superseded(
+        result_.superseded() + open.size() +
+        static_cast<uint64_t>(std::ranges::count_if(results, &WriteResult::IsConflict)));
     return OkStatus();
   }
 
-  Status WritePage(Documents& page) {
-    const std::string& stream = order_.index.stream;
-    DROVER_ASSIGN_OR_RETURN(const auto in_stream, FindInStream(page));
+  Status Create(const Documents& page, const ById& open) {
+    const std::string& target =
+        order_.index.stream.empty() ? order_.index.name : order_.index.stream;
+    std::vector<const StoredDocument*> sent;
     std::vector<std::string> creations;
-    Documents conflicts;
-    std::vector<std::optional<StoredDocument>> present;
-    for (StoredDocument& one : page) {
-      if (in_stream.contains(one.id)) {
-        present.emplace_back(in_stream.at(one.id));
-        conflicts.push_back(std::move(one));
-      } else {
-        creations.push_back(
-            Action("create", stream.empty() ? order_.index.name : stream, one, nullptr));
-      }
+    for (const StoredDocument& one : page) {
+      if (open.contains(one.id))
+        creations.push_back(Action("create", target, *sent.emplace_back(&one), nullptr));
     }
     DROVER_ASSIGN_OR_RETURN(const Results results, SendActions(creations));
     result_.set_created(result_.created() + CountDone(results));
-    if (stream.empty()) {
-      for (size_t i = 0; i < page.size(); ++i) {
-        if (results[i].IsConflict()) conflicts.push_back(std::move(page[i]));
-      }
-      DROVER_ASSIGN_OR_RETURN(present, GetDocuments(*live_, order_.index.name, conflicts, false));
-    } else {
-      DROVER_RETURN_IF_ERROR(CountConflicts(results).status());
+    ById conflicts;
+    std::map<std::string, Documents> taken;  // by live index
+    for (size_t i = 0; i < sent.size(); ++i) {
+      if (!results[i].IsConflict()) continue;
+      conflicts[sent[i]->id] = sent[i];
+      taken[results[i].index].push_back(
+          {.index = "", .id = sent[i]->id, .routing = sent[i]->routing, .source = ""});
     }
-    return Update(std::move(conflicts), present);
+    Documents present;
+    for (const auto& [index, documents] : taken) {
+      DROVER_ASSIGN_OR_RETURN(const auto found, GetDocuments(*live_, index, documents, false));
+      for (const auto& one : found) {
+        if (one) present.push_back(*one);
+      }
+    }
+    return Update(std::move(conflicts), std::move(present));
+  }
+
+  // The indexes of a data stream can each have a document of one ID.
+  Status WritePage(const Documents& page) {
+    ById open, restored;
+    for (const StoredDocument& one : page) open[one.id] = &one;
+    DROVER_ASSIGN_OR_RETURN(Documents in_stream, FindInStream(page));
+    Documents own;
+    std::erase_if(in_stream, [&](const StoredDocument& one) {
+      if (!IsInRestoredIndex(one) || !open.contains(one.id)) return false;
+      restored.insert(open.extract(own.emplace_back(one).id));
+      return true;
+    });
+    DROVER_RETURN_IF_ERROR(Update(std::move(restored), std::move(own)));
+    std::ranges::sort(in_stream, {}, &StoredDocument::index);
+    TakeEqual(in_stream, &open);
+    return Create(page, open);
   }
 
   // A document is deleted only if the retained shard has had its sequence number, and says that it
   // lacks its ID. So neither an outdated shard nor a read that breaks off deletes a wrong one.
   Status DeleteMissing() {
-    ShardReader reader(
-        [this](bool /*has_failed*/) { return live_; },
-        {order_.index.name, order_.target.settings, order_.shard, 0, order_.retained.operations},
-        /*with_source=*/false);
+    ShardReader reader([this](bool /*has_failed*/) { return live_; },
+                       {order_.index.name, order_.target.settings, order_.shard, 0,
+                        order_.marks.retained.operations},
+                       /*with_source=*/false);
     for (;;) {
       DROVER_RETURN_IF_ERROR(order_.go_on(Millis(0)));
       DROVER_ASSIGN_OR_RETURN(Documents page, reader.Next());
       if (page.empty()) return OkStatus();
-      std::erase_if(page, [this](const StoredDocument& one) { return !IsOfBackup(one); });
+      std::erase_if(page, [this](const StoredDocument& one) {
+        return OriginOf(one) == Origin::kSinceRollback;
+      });
       DROVER_ASSIGN_OR_RETURN(const auto retained, retained_(/*has_failed=*/false));
       DROVER_ASSIGN_OR_RETURN(const auto kept,
                               GetDocuments(*retained, order_.index.name, page, false));
       std::vector<std::string> deletions;
       for (size_t i = 0; i < page.size(); ++i) {
-        if (!kept[i]) deletions.push_back(Action("delete", page[i].index, page[i], &page[i]));
+        if (kept[i]) continue;
+        OriginOf(page[i]) == Origin::kBackup
+            ? deletions.push_back(Action("delete", page[i].index, page[i], &page[i]))
+            : NoteUnknownOrigin(1);
       }
       // A conflict is no news here: the search may not have seen an update of this copy yet.
       DROVER_ASSIGN_OR_RETURN(const Results results, ChangeBackupDocuments(deletions));
@@ -237,8 +263,7 @@ class ShardCopier {
   const std::shared_ptr<RestClient> live_;
   const ShardCopyOrder& order_;
   control::v1::KeptIndex& result_;
-  std::string history_;      // of the live shard; empty unless it continues the backup
-  uint64_t first_term_ = 0;  // no write since the rollback has a lower one
+  std::string history_;  // of the live shard, if that was restored
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "controller/jobs/kept_writes/document_origin.h"
 #include "controller/jobs/kept_writes/shard_reader.h"
 #include "drover/control/v1/index.pb.h"
 
@@ -13,15 +14,13 @@ struct ShardCopyOrder {
   IndexDefinition index;
   TargetIndex target;
   size_t shard = 0;
-  // Before the backup, in the retained data, and at the end of the rollback.
-  rollout::ShardMark backup, retained, restored;
+  ShardMarks marks;
   // Is called before each write, also to wait for `delay`. An error ends the copy.
   std::function<Status(Millis delay)> go_on;
 };
 
 // Adds to the counts of `result`, also if it fails. It may be repeated at any point. It changes or
-// deletes only documents of the backup: in a history that continues it, those below its mark or
-// below the first term since the rollback.
+// deletes only documents of Origin::kBackup.
 Status CopyShard(const NodeAccess& retained, std::shared_ptr<opensearch::RestClient> live,
                  const ShardCopyOrder& order, control::v1::KeptIndex* result);
 

@@ -39,7 +39,10 @@ struct ShardMark {
   // Its history_uuid; empty if unknown. A restore from a snapshot and a forced primary change it,
   // and can repeat sequence numbers.
   std::string history = {};
-  bool is_first_term = false;  // its primary is still the one that a restore has created
+  // Its primary is still the one that a restore has created. Then the snapshot's operations are
+  // known, within these bounds.
+  bool is_first_term = false;
+  uint64_t least_restored = 0, most_restored = 0;
   bool operator==(const ShardMark&) const = default;
 };
 

@@ -73,7 +73,8 @@ DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, 
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
-DROVER_STORED(rollout::ShardMark, operations, term, history, is_first_term)
+DROVER_STORED(rollout::ShardMark, operations, term, history, is_first_term, least_restored,
+              most_restored)
 DROVER_STORED(rollout::IndexMarks, uuid, created, shards, is_system)
 DROVER_STORED(rollout::WriteMarks, is_read, indexes)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created, sections_at_stop,

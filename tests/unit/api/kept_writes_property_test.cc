@@ -113,7 +113,8 @@ class ModelNode final : public opensearch::Transport {
               : target.contains("if_seq_no") &&
                     (!exists || target["if_seq_no"] != present->second.sequence ||
                      target["if_primary_term"] != present->second.term)) {
-        items.push_back({{"x", {{"status", 409}, {"error", {{"type", "conflict"}}}}}});
+        items.push_back(
+            {{"x", {{"_index", "logs"}, {"status", 409}, {"error", {{"type", "conflict"}}}}}});
         continue;
       }
       if (exists && present->second.is_clients) harmed.insert(id);
@@ -145,31 +146,44 @@ class RandomPast {
     const bool has_marks = !Happens(10);
     marks_ = has_marks ? MarksOf(retained) : rollout::WriteMarks{true};
     if (has_marks && Happens(8)) marks_.indexes["logs"].shards[0].history.clear();
-    is_quiet = has_marks && Happens(2);
+    is_quiet = Happens(2);
     // Clients write between the marks and the backup.
-    const bool is_busy = Happens(2);
-    if (!is_quiet) Live(shard, 10, 20);
-    if (is_quiet && is_busy) Traffic(shard, 20);
+    if (!Happens(4)) Live(shard, 10, 20);
     const ModelShard backup = shard;
     deleted_by_clients.clear();
     Live(shard, 150, 6);
     if (!has_marks && Happens(2)) Shrink(shard);
     live->shard = backup;
     // A snapshot reuses the index metadata of an earlier one in its repository.
-    const bool is_snapshot = Happens(2), reuses_metadata = Happens(2) && !(is_quiet && is_busy);
+    const bool is_snapshot = Happens(2), reuses_metadata = Happens(2);
     ++live->shard.term;
     if (is_snapshot) Restore(live->shard, backup, reuses_metadata ? earlier_.term : backup.term);
     after_rollback_ = true;
     const uint64_t first_term = live->shard.term;
     Disturb();
     restored_ = MarksOf(live);
-    restored_.indexes["logs"].shards[0].is_first_term =
-        is_snapshot && live->shard.term == first_term;
+    // Failed writes, and those between the requests, widen the bounds. A primary may have moved.
+    if (rollout::ShardMark& mark = restored_.indexes["logs"].shards[0];
+        is_snapshot && mark.term == first_term && !Happens(4)) {
+      mark.is_first_term = true;
+      mark.least_restored =
+          backup.operations - std::min<uint64_t>(backup.operations, random_() % 3);
+      mark.most_restored = backup.operations + (is_quiet ? 0 : random_() % 3);
+    }
     Disturb();
     live->before_request = [this] {
       if (Happens(8)) Disturb();
     };
     if (Happens(3)) retained->longest_answer = 1'500;
+  }
+
+  [[nodiscard]] std::string Describe() const {
+    std::string text;
+    for (const auto& one :
+         {marks_.Of("logs", 0), MarksOf(retained).Of("logs", 0), restored_.Of("logs", 0)})
+      text += "; " + std::to_string(one.operations) + " in term " + std::to_string(one.term) +
+              " of " + one.history;
+    return text;
   }
 
   // Whether it calls the index kept.
@@ -182,9 +196,7 @@ class RandomPast {
       const ShardCopyOrder order{{"logs", "", settings, {}, {}},
                                  {true, settings},
                                  0,
-                                 shard.backup,
-                                 shard.retained,
-                                 restored_.Of("logs", 0),
+                                 {shard.backup, shard.retained, restored_.Of("logs", 0)},
                                  [](Millis /*delay*/) { return OkStatus(); }};
       const auto access = [this](bool /*has_failed*/) { return Connect(retained); };
       if (!CopyShard(access, Connect(live), order, &result).ok()) return false;
@@ -195,7 +207,7 @@ class RandomPast {
   const std::shared_ptr<ModelNode> retained = std::make_shared<ModelNode>();
   const std::shared_ptr<ModelNode> live = std::make_shared<ModelNode>();
   std::set<std::string> deleted_by_clients;  // on the newer version
-  bool is_quiet = false;  // nothing fails during the backup, and nobody writes after the rollback
+  bool is_quiet = false;                     // nobody writes after the rollback
 
  private:
   bool Happens(uint32_t one_in) { return random_() % one_in == 0; }
@@ -260,13 +272,13 @@ class RandomPast {
 TEST(KeptWritesPropertyTest, NoDocumentOfAClientIsChangedOrDeleted) {
   int exact = 0, with_deletions = 0;
   for (uint32_t seed = 1; seed <= 600; ++seed) {
-    SCOPED_TRACE("seed " + std::to_string(seed));
     RandomPast past(seed);
     past.Play();
+    SCOPED_TRACE("seed " + std::to_string(seed) + past.Describe());
     const bool is_kept = past.Copy();
     if (past.is_quiet && is_kept) {
       ++exact;
-      ASSERT_EQ(past.live->shard.Sources(), past.retained->shard.Sources());
+      EXPECT_TRUE(past.live->shard.Sources() == past.retained->shard.Sources());
     }
     past.Copy();
     ASSERT_EQ(past.live->harmed, std::set<std::string>());

@@ -107,7 +107,7 @@ class ShardCopyTest : public ::testing::Test {
            R"(},"hits":[)" + hits + "]}}";
   }
   static std::string Item(int status) {
-    return R"({"items":[{"x":{"status":)" + std::to_string(status) +
+    return R"({"items":[{"x":{"_index":"logs","status":)" + std::to_string(status) +
            (status < 300 ? "" : R"(,"error":{"type":"refused"})") + "}}]}";
   }
 
@@ -123,7 +123,7 @@ class ShardCopyTest : public ::testing::Test {
       return OkStatus();
     };
     return CopyShard([&](bool /*has_failed*/) { return connect(retained_); }, connect(live_),
-                     {{"logs", "", {}, {}, {}}, {true}, 0, {10, 1, "h"}, {11, 2, "h"}, {}, go_on},
+                     {{"logs", "", {}, {}, {}}, {true}, 0, {{10, 1, "h"}, {11, 2, "h"}, {}}, go_on},
                      &result_);
   }
 
