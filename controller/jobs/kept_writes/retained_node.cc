@@ -7,6 +7,8 @@
 #include "controller/jobs/temporary_node/confirmed_node.h"
 #include "controller/jobs/temporary_node/node_recovery.h"
 #include "controller/model/display_name.h"
+#include "controller/opensearch/observe.h"
+#include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/checks/mounts.h"
 
 namespace drover::jobs {
@@ -26,6 +28,19 @@ Status WhyEnded(const fleet::RehearsalView& view) {
   if (cause.empty() && !view.log.empty()) cause = view.log.back();
   return FailedPrecondition("its temporary node has exited with code " +
                             std::to_string(view.exit_code) + ": " + cause);
+}
+
+// One such block refuses the statistics of all indexes.
+Status LiftMetadataBlocks(opensearch::RestClient& node) {
+  DROVER_ASSIGN_OR_RETURN(
+      const nlohmann::json state,
+      AskJson(node, {.path = "/_cluster/state/blocks?filter_path=blocks.indices.*.9"}));
+  for (const auto& index : opensearch::At(state, {"blocks", "indices"}).items()) {
+    const opensearch::RestRequest lift{"PUT", "/" + opensearch::Escape(index.key()) + "/_settings",
+                                       R"({"index.blocks.metadata":false})"};
+    DROVER_RETURN_IF_ERROR(AskJson(node, lift).status());
+  }
+  return OkStatus();
 }
 
 }  // namespace
@@ -118,7 +133,7 @@ Status RetainedNode::Start() {
     client_ = std::make_shared<opensearch::RestClient>(spec, opensearch::RestOptions(), *confirmed);
     node.emplace(*client_);
   }
-  return OkStatus();
+  return LiftMetadataBlocks(*client_);
 }
 
 StatusOr<std::shared_ptr<opensearch::RestClient>> RetainedNode::Access(bool has_failed) {

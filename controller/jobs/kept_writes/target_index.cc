@@ -2,6 +2,7 @@
 
 #include <re2/re2.h>
 
+#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/jobs/kept_writes/not_kept.h"
 #include "controller/jobs/reindex/reindex_fit.h"
@@ -52,17 +53,15 @@ json MissingFields(const json& wanted, const json& present) {
 }
 
 // Adds `field`, or else each part of it that the cluster accepts. `wrap` makes a mapping of it.
-Status AddField(RestClient& live, const std::string& index, const std::string& name,
-                const json& field, const std::function<json(const json&)>& wrap,
-                std::vector<std::string>* rejected) {
+Status AddField(RestClient& live, const std::string& index, bool is_root, const json& field,
+                const std::function<json(const json&)>& wrap) {
   const auto put = [&](const json& part) {
     return ChangeDefinition(live, "PUT", "/" + Escape(index) + "/_mapping", wrap(part));
   };
   if (Status whole = put(field); whole.code() != StatusCode::kFailedPrecondition) return whole;
   json own = field;
   for (const char* kind : {"properties", "fields"}) own.erase(kind);
-  if (!name.empty() && (own == field || !put(own.empty() ? json{{"type", "object"}} : own).ok())) {
-    rejected->push_back(name);
+  if (!is_root && (own == field || !put(own.empty() ? json{{"type", "object"}} : own).ok())) {
     // Its values stay in _source, and get no wrong dynamic mapping.
     put({{"type", "object"}, {"enabled", false}}).IgnoreError();
     return OkStatus();
@@ -74,22 +73,72 @@ Status AddField(RestClient& live, const std::string& index, const std::string& n
         parent[kind][child.key()] = part;
         return wrap(parent);
       };
-      DROVER_RETURN_IF_ERROR(AddField(live, index, name + (name.empty() ? "" : ".") + child.key(),
-                                      child.value(), wrap_child, rejected));
+      DROVER_RETURN_IF_ERROR(AddField(live, index, /*is_root=*/false, child.value(), wrap_child));
     }
   }
   return OkStatus();
 }
 
-Status AddMissingFields(RestClient& live, const IndexDefinition& retained,
-                        const IndexDefinition& target, std::vector<std::string>* omissions) {
-  const json fields = MissingFields(retained.mappings, target.mappings);
-  if (fields.is_null()) return OkStatus();
-  std::vector<std::string> rejected;
-  DROVER_RETURN_IF_ERROR(AddField(live, target.name, "", fields, std::identity(), &rejected));
-  if (!rejected.empty())
-    omissions->push_back("the cluster has rejected the mapping of " + NearestInWords(rejected, ""));
+void ListUnmappedFields(const json& wanted, const json& present, const std::string& prefix,
+                        std::vector<std::string>* names) {
+  for (const char* kind : {"properties", "fields"}) {
+    for (const auto& [name, field] : At(wanted, {kind}).items()) {
+      const json& own = At(present, {kind, name.c_str()});
+      const bool is_disabled = At(own, {"enabled"}) == false && At(field, {"enabled"}) != false;
+      own.is_null() || is_disabled ? names->push_back(prefix + name)
+                                   : ListUnmappedFields(field, own, prefix + name + ".", names);
+    }
+  }
+}
+
+Status AddMissingFields(RestClient& live, const IndexDefinition& retained, IndexDefinition target,
+                        std::vector<std::string>* omissions) {
+  if (const json fields = MissingFields(retained.mappings, target.mappings); !fields.is_null()) {
+    DROVER_RETURN_IF_ERROR(AddField(live, target.name, /*is_root=*/true, fields, std::identity()));
+    DROVER_ASSIGN_OR_RETURN(target, ReadDefinition(live, target.name));
+  }
+  std::vector<std::string> names;
+  ListUnmappedFields(retained.mappings, target.mappings, "", &names);
+  if (!names.empty())
+    omissions->push_back("the cluster has rejected the mapping of " + NearestInWords(names, "") +
+                         ", which cannot be searched in this index");
   return OkStatus();
+}
+
+// The backup can have it closed or blocked.
+Status CheckWritable(const IndexDefinition& index) {
+  const std::string path = "/" + UrlWord(index.name);
+  if (index.settings.contains("index.verified_before_close"))
+    return FailedPrecondition("it is closed in the restored cluster; to open it, send POST " +
+                              path + "/_open");
+  for (const char* block : {"index.blocks.read_only", "index.blocks.write", "index.blocks.read"}) {
+    if (opensearch::Truth(At(index.settings, {block})))
+      return FailedPrecondition("it is blocked in the restored cluster; to lift that, send PUT " +
+                                path + "/_settings " + opensearch::Dump({{block, nullptr}}));
+  }
+  return OkStatus();
+}
+
+// An index template of the backup may have added some.
+Status RemoveOtherAliases(RestClient& live, const IndexDefinition& wanted) {
+  DROVER_ASSIGN_OR_RETURN(const IndexDefinition created, ReadDefinition(live, wanted.name));
+  for (const auto& alias : created.aliases.items()) {
+    if (wanted.aliases.contains(alias.key())) continue;
+    DROVER_RETURN_IF_ERROR(ChangeDefinition(
+        live, "DELETE", "/" + Escape(wanted.name) + "/_alias/" + Escape(alias.key())));
+  }
+  return OkStatus();
+}
+
+// A reindex often ends by giving the name of the old index to an alias.
+void DropAliasesNamedLikeIndexes(RestClient& live, IndexDefinition* index,
+                                 std::vector<std::string>* omissions) {
+  for (const json all = index->aliases; const auto& alias : all.items()) {
+    if (!ReadDefinition(live, alias.key()).ok()) continue;
+    index->aliases.erase(alias.key());
+    omissions->push_back("it lacks the alias " + alias.key() +
+                         ", because the restored cluster has an index of that name");
+  }
 }
 
 // By index.
@@ -233,17 +282,17 @@ StatusOr<IndexDefinition> ReadDefinition(RestClient& client, const std::string& 
 }
 
 StatusOr<IndexDefinition> OpenForReading(RestClient& node, const std::string& index) {
-  StatusOr<IndexDefinition> found = ReadDefinition(node, index);
-  if (found.ok() && !opensearch::Truth(At(found->settings, {"index.blocks.read"})) &&
-      !found->settings.contains("index.verified_before_close"))
+  DROVER_ASSIGN_OR_RETURN(IndexDefinition found, ReadDefinition(node, index));
+  if (!opensearch::Truth(At(found.settings, {"index.blocks.read"})) &&
+      !found.settings.contains("index.verified_before_close"))
     return found;
   const std::string path = "/" + Escape(index);
   // Some blocks refuse every change but their own removal.
-  for (const std::string block : {"metadata", "read_only", "read_only_allow_delete", "read"})
+  for (const std::string block : {"read_only", "read_only_allow_delete", "read"})
     ChangeDefinition(node, "PUT", path + "/_settings", {{"index.blocks." + block, false}})
         .IgnoreError();
   DROVER_RETURN_IF_ERROR(ChangeDefinition(node, "POST", path + "/_open"));
-  return found.ok() ? found : ReadDefinition(node, index);
+  return found;
 }
 
 StatusOr<std::string> WhyNotExact(RestClient& client, const IndexDefinition& index) {
@@ -283,10 +332,13 @@ StatusOr<TargetIndex> PrepareTarget(RestClient& live, RestClient& source,
     IndexDefinition wanted = retained;
     DROVER_ASSIGN_OR_RETURN(const std::string moved, DropMovedAliases(live, source, &wanted));
     if (!moved.empty()) omissions.push_back(moved);
+    DropAliasesNamedLikeIndexes(live, &wanted, &omissions);
     DROVER_RETURN_IF_ERROR(CreateIndex(live, wanted, version, &omissions));
+    DROVER_RETURN_IF_ERROR(RemoveOtherAliases(live, wanted));
     target = ReadDefinition(live, retained.name);
   }
   DROVER_RETURN_IF_ERROR(target.status());
+  DROVER_RETURN_IF_ERROR(CheckWritable(*target));
   DROVER_ASSIGN_OR_RETURN(const std::string why, WhyNotExact(live, *target));
   if (!why.empty()) return FailedPrecondition("in the restored cluster, " + why);
   DROVER_RETURN_IF_ERROR(AddMissingFields(live, retained, *target, &omissions));

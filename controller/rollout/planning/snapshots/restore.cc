@@ -214,7 +214,8 @@ bool IsPluginIndex(const std::string& index) {
                                               ".searchguard",
                                               ".wazuh",
                                               "drover-saved-"};
-  return IsPluginLog(index) || index == ".tasks" ||
+  // Their logs end in a date or a number.
+  return (IsPluginLog(index) && index.back() >= '0' && index.back() <= '9') || index == ".tasks" ||
          std::ranges::any_of(kPrefixes,
                              [&index](const char* one) { return index.starts_with(one); });
 }
