@@ -1,8 +1,8 @@
 #include "controller/cli/render/kept_writes.h"
 
+#include <algorithm>
 #include <vector>
 
-#include <algorithm>
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 

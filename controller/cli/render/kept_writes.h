@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "controller/cli/render/text.h"
+#include "controller/cli/render/line.h"
 #include "drover/control/v1/index.pb.h"
 
 namespace drover::cli {

@@ -3,12 +3,12 @@
 #ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_KEEP_PLAN_H_
 #define DROVER_CONTROLLER_JOBS_KEPT_WRITES_KEEP_PLAN_H_
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
-#include <algorithm>
 #include "controller/jobs/kept_writes/retained_node.h"
 #include "drover/control/v1/index.pb.h"
 

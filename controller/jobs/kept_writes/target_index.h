@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 #include <string>
-
 #include <vector>
+
 #include "controller/model/version.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/rollout/planning/inventory.h"
