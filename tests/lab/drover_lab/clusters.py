@@ -102,7 +102,7 @@ def seed(name: str, indices: int, shards: int, replicas: int, docs: int) -> dict
                 raise LabError(f"index {index} of {name} refused documents: {json.dumps(answer)[:300]}")
     client.call("POST", "/_refresh")
     client.call("POST", "/_flush")
-    client.call("GET", "/_cluster/health?wait_for_status=green&timeout=60s")
+    client.call("GET", f"/_cluster/health{'' if replicas else '/seed-*'}?wait_for_status=green&timeout=60s")
     return shares
 
 
