@@ -243,6 +243,8 @@ void Owner::JudgeWatching() {
   const auto open = drover.OpenRollout(site.name);
   const auto is_stopped = [](const SimHost& host) { return host.Container().state != "running"; };
   if (!open || site.cluster.HasManager() || std::ranges::none_of(site.hosts, is_stopped)) return;
+  // Only the owner can start a host.
+  if (NamesTask(last_result.output) && PrintedCommands(last_result.output).empty()) return;
   // It does not count if Drover starts a node within that time.
   const auto starts = [this] {
     int count = 0;
