@@ -174,6 +174,8 @@ class LongRoleTest(HealthCase):
         with exclusive():
             distribution.ensure([OLD, NEW])
         self.start(nodes=1, repository=distribution.REPOSITORY, rules=QUICK)
+        # The demo configuration gives this role, with some of the permissions, to every user.
+        self.spec.client.call("DELETE", "/_plugins/_security/api/rolesmapping/own_index")
         client = RecordingClient(self.spec.client)
         client.write(300)
         self.drover("upgrade", NAME, "--to", NEW, "--yes", "--accept-downtime", *NO_TRIAL)
