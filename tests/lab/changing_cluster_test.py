@@ -85,7 +85,6 @@ class LongTest(HealthCase):
         load.start(NAME, 10, None)
         with Clients(self.spec.client).running() as clients:
             wait_until("the first rollovers", lambda: all(clients.written.values()), 60)
-            before = {stream: set(ids) for stream, ids in clients.written.items()}
             ending = self.drover(*UPGRADE)
         self.assertIn("Trial start of", ending)
         self.assertNotRegex(ending, "check whether clients|missing:|red now")
@@ -103,7 +102,7 @@ class LongTest(HealthCase):
         self.assertEqual([self.own_version(member) for member in self.spec.members], [SECURED_OLD] * 3)
         self.assertEqual(self.spec.client.call("GET", "/seed-01/_count")["count"], 300)
         for stream in STREAMS:
-            self.assertLessEqual(before[stream], self.ids_in(stream))
+            self.assertLessEqual(clients.written[stream], self.ids_in(stream))
             self.spec.client.call("POST", f"/{stream}/_rollover")
         for alias in ALIASES:
             self.assertRegex(self.spec.client.call("POST", f"/{alias}/_doc", {})["_index"], rf"^{alias}-\d+$")

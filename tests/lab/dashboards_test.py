@@ -111,7 +111,7 @@ class LongTest(ServingCase):
 
         threading.Thread(target=use_it, daemon=True).start()
         began = str(time.time())
-        self.says(("rollback", ".", "--tier", "3", "--yes"), "is stopped until the snapshot is restored", status=0)
+        self.says(("rollback", ".", "--tier", "3", "--discard-writes", "--yes"), "is stopped until the snapshot is restored", status=0)
         events = hosts.docker(HOST, "events", "--since", began, "--until", str(time.time()), "--filter", "type=container",
                               "--format", "{{.Action}} {{.Actor.Attributes.name}}").splitlines()
         self.assertLess(events.index("die single-host-dashboards-1"), events.index("start single-host-opensearch-1"))

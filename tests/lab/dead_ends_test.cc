@@ -66,7 +66,7 @@ TEST_F(DeadEndTest, ARollbackKeepsEverythingAndCanBeReverted) {
   const json upgraded = Call("GET", "/");
 
   EXPECT_THAT(
-      Expect(0, {"rollout", "rollback", id, "--yes", "-v"}),
+      Expect(0, {"rollout", "rollback", id, "--discard-writes", "--yes", "-v"}),
       AllOf(whole, HasSubstr("not kept: index later"), HasSubstr("pass B6"), HasSubstr("pass B7")));
   EXPECT_EQ(Call("PUT", "/_snapshot/archive/nightly?wait_for_completion=true")["snapshot"]["state"],
             "SUCCESS");

@@ -71,7 +71,8 @@ TEST_F(LongFullStopTest, SaysWhatClientsHaveWrittenSince) {
   Call("PUT", "/seed-02/_doc/after-the-stop", "{\"n\": 1}");
   // The restored volumes know nothing of this snapshot.
   EXPECT_EQ(Drover({"snapshot", "create", name()}).exit_code, 0);
-  EXPECT_THAT(RollBack(), HasSubstr("loses 2 operations that clients have made since the stop"));
+  EXPECT_THAT(RollBack({"--discard-writes"}),
+              HasSubstr("loses 2 operations that clients have made since the stop"));
   // As before the stop, and no more.
   ExpectBack("2.17.1", 2);
   EXPECT_EQ(Drover({"snapshot", "create", name()}).exit_code, 0);

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`rollback --keep-writes` brings back what a recording client has written. Usage: keep_writes_test.py BIN [TEST...]"""
+"""Unusual indexes in a rollback, and the later merge by `--keep-writes`. Usage: keep_writes_test.py BIN [TEST...]"""
 
 import base64
 import contextlib
@@ -11,6 +11,7 @@ import threading
 import unittest
 
 from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
+from closed_rollback_test import EVERY_WRITE, ROLLBACK, SECURED_THREE
 from drover_lab import check, distribution, drover, faults, hosts, images, knn, secured, settings, terminal
 from drover_lab.recording_client import PIPELINE, RecordingClient
 from drover_lab.shell import LabError, exclusive, wait_until, write_file
@@ -22,8 +23,8 @@ from safeguards_test import node
 from single_host_test import BIN, HOST, NEW, OLD
 
 PROBLEMS = 10
-SECURED_THREE = "3.4.0"
 KEEP = ("--keep-writes", "--yes")
+DISCARD = ("--discard-writes", *ROLLBACK)
 EXACT = b'{"z":1.10,"a":"\\u00e9","big":12345678901234567890123}'
 
 
@@ -45,17 +46,18 @@ class OneNodeTest(RehearsalCase):
         self.call("PUT", "/rebuilt-2/_doc/new", {})
         self.call("PUT", "/sourceless", {"mappings": {"_source": {"enabled": False}}})
         self.call("PUT", "/sourceless/_doc/1", {"a": 1})
-        # The restored cluster lacks this pipeline, so it would reject a write that had to pass it again.
         self.call("PUT", "/_ingest/pipeline/newer", PIPELINE)
         self.call("PUT", "/exact", {"settings": {"default_pipeline": "newer"}, "mappings": {"enabled": False}})
         self.call("POST", "/exact/_bulk", b'{"index":{"_id":"1"}}\n' + EXACT + b"\n")
-        self.says(("rollback", ".", "--dry-run"), 0, "add --keep-writes")
-        self.says(("rollback", ".", *KEEP, *NO_TRIAL), PROBLEMS, "sourceless cannot be kept", "not kept: 1 document of sourceless",
-                  "not kept: 1 document of rebuilt: it was built again", "but not deleted again: dropped", "the alias moved is still where")
-        self.assertEqual(list(self.call("GET", "/_alias/moved")), ["dropped"])
+        self.says(("rollback", ".", "--dry-run"), 0, "--discard-writes")
+        ending = self.says(("rollback", ".", *ROLLBACK), PROBLEMS, "Kept a part of the writes since the backup")
+        self.assertEqual(set(re.findall(r"not kept: (\S+):", ending)), {"sourceless"})
+        self.says(("status", "."), 0, "only in the retained data")
+        self.assertEqual(list(self.call("GET", "/_alias/moved")), ["rebuilt-2"])
         self.assertEqual(self.call("GET", "/")["version"]["number"], NEW)
         self.assertEqual(client.differences(), set())
-        self.assertEqual([self.call("GET", f"/{name}/_doc/old")["found"] for name in ("rebuilt", "dropped")], [True, True])
+        hits = self.call("GET", "/rebuilt,dropped/_search?ignore_unavailable=true")["hits"]["hits"]
+        self.assertEqual([(hit["_index"], hit["_id"]) for hit in hits], [("rebuilt", "new")])
         self.assertEqual(list(self.call("GET", "/exact/_source/1").items())[2], ("big", 12345678901234567890123))
         self.assert_nothing_is_left()
         # The aliases take writes, and a repetition brings nothing back that is deleted now.
@@ -66,13 +68,15 @@ class OneNodeTest(RehearsalCase):
 
 
 class UnusualIndexTest(RehearsalCase):
+    PLAIN = ("narrow", ".mine", "top_queries-mine", "closed", "unreadable", "hidden", "private", "migrated-2", "frozen")
+
     def count(self, index):
         return self.call("GET", f"/{index}/_count")["count"]
 
     def shrink(self, target):
         self.call("POST", f"/wide/_shrink/{target}?wait_for_active_shards=1", {"settings": {"index.blocks.write": None}})
 
-    def test_each_is_copied(self):
+    def upgrade_and_write(self):
         self.start_one(OLD)
         self.call("PUT", "/wide", {"settings": {"number_of_shards": 2, "number_of_replicas": 0}})
         bulk(self.client, "wide", ((str(n), {"n": n}) for n in range(1000)))
@@ -98,14 +102,33 @@ class UnusualIndexTest(RehearsalCase):
         self.call("DELETE", "/migrated")
         self.call("PUT", "/migrated-2", {"aliases": {"migrated": {}}})
         self.call("PUT", "/frozen/_settings", {"index.blocks.write": None})
-        plain = ("narrow", ".mine", "top_queries-mine", "closed", "unreadable", "hidden", "private", "migrated-2", "frozen")
-        for index in ("huge", "types", *plain):
+        for index in ("huge", "types", *self.PLAIN):
             bulk(self.client, index, ((str(n), {"n": n}) for n in range(50)))
         self.call("POST", "/closed/_close")
         self.call("PUT", "/unreadable/_settings", {"index.blocks.read": True})
         self.call("PUT", "/hidden/_block/metadata")
-        self.says(("rollback", ".", "--yes", *NO_TRIAL), 0)
-        self.says(("status", "."), 0, "only in the retained data", "rollback . --keep-writes")
+
+    def assert_copied(self):
+        self.assertEqual(self.call("GET", "/private/_alias")["private"]["aliases"], {})
+        expected = {"shrunk": 999, "shrunk-later": 1000, "huge": 51, "types": 51, "orders": 2} | dict.fromkeys(self.PLAIN, 50)
+        self.assertEqual({index: self.count(index) for index in expected}, expected)
+        self.assertEqual(self.call("GET", "/shrunk/_source/4"), {"n": 44})
+        self.assertEqual(len(self.call("GET", "/huge/_source/large")["blob"]), 20_000_000)
+
+    def test_with_the_rollback(self):
+        self.upgrade_and_write()
+        self.says(("rollback", ".", *ROLLBACK), 0, EVERY_WRITE)
+        for path, error in (("/closed/_count", "index_closed"), ("/unreadable/_count", "blocked"), ("/hidden/_settings", "blocked")):
+            self.assertRaisesRegex(LabError, error, self.call, "GET", path)
+        self.call("PUT", "/hidden/_settings", {"index.blocks.metadata": False})
+        self.call("PUT", "/unreadable/_settings", {"index.blocks.read": False})
+        self.call("POST", "/closed/_open")
+        self.assert_copied()
+
+    def test_later(self):
+        self.upgrade_and_write()
+        self.says(("rollback", ".", *DISCARD), 0)
+        self.assertNotIn("retained data", self.says(("status", "."), 0))
         self.call("PUT", "/types/_doc/word", {"f": "word"})
         self.says(("rollback", ".", *KEEP), PROBLEMS, "it lacks the alias migrated", "send POST /orders/_rollover",
                   'send PUT /frozen/_settings {"index.blocks.write":null}', "If you can remove the cause")
@@ -113,11 +136,7 @@ class UnusualIndexTest(RehearsalCase):
         self.call("PUT", "/frozen/_settings", {"index.blocks.write": None})
         ending = self.says(("rollback", ".", *KEEP), PROBLEMS, "1 document of types: the cluster has rejected the mapping of f.sub")
         self.assertEqual((ending.count("not kept"), ending.count("--keep-writes")), (1, 0))
-        self.assertEqual(self.call("GET", "/private/_alias")["private"]["aliases"], {})
-        expected = {"shrunk": 999, "shrunk-later": 1000, "huge": 51, "types": 51, "orders": 2} | dict.fromkeys(plain, 50)
-        self.assertEqual({index: self.count(index) for index in expected}, expected)
-        self.assertEqual(self.call("GET", "/shrunk/_source/4"), {"n": 44})
-        self.assertEqual(len(self.call("GET", "/huge/_source/large")["blob"]), 20_000_000)
+        self.assert_copied()
         status = self.says(("status", "."), 0, "types: the cluster has rejected")
         self.assertNotIn("--keep-writes", status)
         self.expect(self.type_hint(ending, r"dismiss writes \w+"), 0)
@@ -137,7 +156,7 @@ class LongVectorTest(RehearsalCase):
         self.assertIn("derived_source", json.dumps(self.call("GET", "/vectors/_settings")))
         for n in range(20):
             self.call("PUT", f"/vectors/_doc/{n}?routing=customer-{n}&refresh", {"v": [n, 1]})
-        self.says(("rollback", ".", *KEEP, *NO_TRIAL), 0, "20 documents created")
+        self.says(("rollback", ".", *ROLLBACK), 0, EVERY_WRITE)
         self.assertNotIn("derived_source", json.dumps(self.call("GET", "/vectors/_settings")))
         for n in range(20):
             self.assertEqual(self.call("GET", f"/vectors/_source/{n}?routing=customer-{n}"), {"v": [n, 1]})
@@ -163,9 +182,9 @@ class LongSmallHostTest(RehearsalCase):
         self.call("PUT", "/huge/_doc/large", {"blob": blob})
         self.call("PUT", "/huge/_doc/small", {})
         before = self.snapshot()
-        self.expect(self.with_memory(1300, "rollback", ".", *KEEP, *NO_TRIAL), 2, "has 1300 MiB of memory available")
+        self.expect(self.with_memory(1300, "rollback", ".", *ROLLBACK), 2, "B12", "has 1300 MiB of memory available", "--discard-writes")
         self.assertEqual(self.snapshot(), before)
-        self.expect(self.with_memory(1536, "rollback", ".", *KEEP, *NO_TRIAL), 0, "2 documents created")
+        self.expect(self.with_memory(1536, "rollback", ".", *ROLLBACK), 0, EVERY_WRITE)
         self.assertTrue(self.call("GET", "/huge/_source/large")["blob"] == blob)
 
 
@@ -181,8 +200,9 @@ class LongRoleTest(HealthCase):
         self.drover("upgrade", NAME, "--to", NEW, "--yes", "--accept-downtime", *NO_TRIAL)
         client.begin_new_indexes()
         client.write(300)
-        refusals = [self.drover("rollback", NAME, *KEEP, status=2)]
-        self.drover("rollback", NAME, "--yes", *NO_TRIAL)
+        refusals = [self.drover("rollback", NAME, "--yes", status=2)]
+        self.assertRegex(refusals[0], "B12.*--discard-writes")
+        self.drover("rollback", NAME, *DISCARD)
         refusals.append(self.drover("rollback", NAME, *KEEP, status=2))
         manual = (distribution.ROLE.parents[2] / "docs/reference/permissions.md").read_text()
         cluster, indexes = (re.findall(r"`(.+?)`", re.search(rf"(?m)^\| {scope} \|.*", manual)[0]) for scope in ("Cluster", "All indexes"))
@@ -195,6 +215,11 @@ class LongRoleTest(HealthCase):
         self.spec.client.call("PUT", "/_plugins/_security/api/roles/drover", role)
         self.drover("rollback", NAME, *KEEP)
         self.assertEqual(client.differences(), set())
+        self.drover("upgrade", NAME, "--to", NEW, "--yes", "--accept-downtime", *NO_TRIAL)
+        client.begin_new_indexes()
+        client.write(300)
+        self.assertIn(EVERY_WRITE, self.drover("rollback", NAME, *ROLLBACK))
+        self.assertEqual(client.differences(), set())
 
 
 class EarlierUpgradeTest(RehearsalCase):
@@ -205,9 +230,8 @@ class EarlierUpgradeTest(RehearsalCase):
         self.call("PUT", "/first/_doc/1", {})
         self.says((*upgrade, THREE), 0)
         self.call("PUT", "/second/_doc/1", {})
-        self.says(("rollback", ".", "--yes", *NO_TRIAL), 0)
-        self.says(("rollout", "rollback", first, "--local", "--yes", *NO_TRIAL), 0)
-        self.says((*upgrade, NEW, "--dry-run"), 0, "lost can no longer be kept")
+        self.says(("rollback", ".", *DISCARD), 0)
+        self.says(("rollout", "rollback", first, "--local", *DISCARD), 0)
         self.says(("rollback", ".", *KEEP), 0, "1 document created", "does not cover the writes that the earlier rollback")
         self.assertNotIn("can no longer be kept", " ".join(self.says((*upgrade, NEW, "--dry-run"), 0).split()))
         self.assertTrue(self.call("GET", "/first/_doc/1")["found"])
@@ -252,7 +276,6 @@ class PastTest(HealthCase):
         [(repository, earlier)] = [(name, one["snapshot"]) for name in client.call("GET", "/_snapshot")
                                    for one in client.call("GET", f"/_snapshot/{name}/_all")["snapshots"]]
         bulk(client, "rewound", ((f"second-{n}", {"n": 2}) for n in range(90)))
-        backup = self.ids("rewound")
         # Its last documents before the snapshot are above the mark, and have the term that the restore repeats.
         with self.eager_client("busy", pause=0.002) as busy:
             self.drover("upgrade", NAME, "--to", NEW, *downtime)
@@ -265,13 +288,13 @@ class PastTest(HealthCase):
             client.call("DELETE", f"/{index}/_doc/first-0")
         client.call("PUT", "/busy/_doc/0", {"n": -1})
         with self.eager_client("shop") as acknowledged:
-            ending = self.drover("rollback", NAME, "--tier", "3", *KEEP, *NO_TRIAL, status=None)
-        self.assertTrue(acknowledged and busy)
+            self.assertIn(EVERY_WRITE, self.drover("rollback", NAME, "--tier", "3", *KEEP, *NO_TRIAL))
+            wait_until("a write to the older version", lambda: acknowledged, 30)
+        self.assertTrue(busy)
         self.assertEqual(self.ids("busy"), {"0"})
         self.assertEqual(set(acknowledged) - self.ids("shop"), set())
         self.assertEqual({one for one in self.ids("shop") if not one.startswith("fresh")}, (first | newer) - {"first-0"})
-        self.assertEqual(self.ids("rewound"), backup)
-        self.assertIn("rewound: it was restored from a snapshot", ending)
+        self.assertEqual(self.ids("rewound"), (first | newer) - {"first-0"})
 
 
 class LongTest(HealthCase):
@@ -290,7 +313,7 @@ class LongTest(HealthCase):
         wait_until("two nodes", lambda: self.spec.client.call("GET", "/_cluster/health")["number_of_nodes"] == 2, 60)
         client.begin_new_indexes()
         client.write(3000)
-        self.assertIn("To keep the lost writes", self.drover("rollback", NAME, "--tier", "3", "--yes", *NO_TRIAL))
+        self.drover("rollback", NAME, "--tier", "3", *DISCARD)
         client.write(600)
         self.assertTrue(client.differences())
 
@@ -305,12 +328,11 @@ class LongTest(HealthCase):
         self.finish(interrupted, PROBLEMS)
         drover.start_controller()
         drover.await_connected([member.host for member in self.spec.members])
-        ending = self.drover("rollback", NAME, *KEEP)
-        self.assertIn("deleted since the rollback may be back in: shop", ending)
+        ending = self.drover("rollback", NAME, *KEEP, status=PROBLEMS)
+        self.assertEqual(set(re.findall(r"not kept: (\S+):", ending)), {"shop"})
         differences = client.differences()
         print(f"{len(differences)} of {len(client.documents)} documents differ", file=sys.stderr)
         self.assertLessEqual(differences, client.deleted - client.documents.keys())
-        self.assertIn("no further writes to keep", self.drover("rollback", NAME, *KEEP))
 
 
 if __name__ == "__main__":

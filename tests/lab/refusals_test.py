@@ -55,7 +55,7 @@ class RedIndexTest(RefusalCase):
         self.expect(self.drover("restart", ".", *CONFIRMED), 0, "still red: index old")
         self.expect(self.drover(*UPGRADE, "--waive", "P2", "--reason", "not needed"), 0, "still red: index old")
         self.assertEqual(self.call("GET", "/")["version"]["number"], NEW)
-        self.expect(self.drover("rollback", ".", "--yes"), 0, "still red: index old")
+        self.expect(self.drover("rollback", ".", "--discard-writes", "--yes"), 0, "still red: index old")
         self.call("DELETE", "/old")
         self.assert_cluster(OLD)
 

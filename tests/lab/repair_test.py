@@ -10,7 +10,7 @@ import unittest
 from drover_lab import check, companion, distribution, faults, hosts, images, registry, settings, terminal
 from drover_lab.rest import Access, Cluster
 from drover_lab.shell import exclusive, run, wait_until, write_file
-from safeguards_test import HOME, PORT, REFUSED, SafeguardCase, node
+from safeguards_test import HOME, PORT, PROBLEMS, REFUSED, SafeguardCase, node
 from single_host_test import BIN, HOST, NEW, OLD, PAUSED, PROJECT, UPGRADE
 
 SINGLE = "discovery.type=single-node"
@@ -85,7 +85,8 @@ class SetBackTest(RepairCase):
 
         self.call("PUT", "/books/_doc/later?refresh", {})
         self.expect(self.drover("rollback", ".", "--yes"), 1, "has not upgraded")
-        self.expect(self.drover("--local", "rollout", "rollback", self.rollout()["id"], "--yes"), 0, "loses 1 operation")
+        self.expect(self.drover("--local", "rollout", "rollback", self.rollout()["id"], "--discard-writes", "--yes"), 0,
+                    "loses 1 operation")
         self.allocate(None)  # the backup has the restriction
         self.assert_cluster(NEW)
 
@@ -151,7 +152,7 @@ class LongVersionTest(RepairCase):
         self.assertIn("has none of your indexes", self.drover("status", ".").stdout)
         output = self.diagnose("a new cluster", "A backup of", "stop the nodes")
         self.shell(*self.compose, "stop")
-        self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes"), 0)
+        self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--discard-writes", "--yes"), 0)
         self.assert_cluster(OLD)
 
     def test_a_rollback_of_an_empty_volume_is_not_reverted(self):
@@ -260,7 +261,7 @@ class LongCauseTest(RepairCase):
         [found] = json.loads(self.drover("repair", ".", "--plan", "-o", "json").stdout)["nodes"]
         self.assertEqual(found["data_version"], "")
         output = self.refuse("version unknown", "is missing or damaged", "Drover has no command", "/files/copies/")
-        self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes"), 0)
+        self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes"), PROBLEMS, "Kept none of the writes")
         self.assert_cluster(OLD)
 
     def test_another_container_has_the_port(self):

@@ -123,7 +123,7 @@ class OneNodeTest(SafeguardCase):
         self.fix_and_resume(output, 1)
         self.assertEqual(self.containers()["app"]["State"]["Status"], "running")
         self.call("DELETE", "/large")
-        self.assertNotIn("index returned", self.expect(self.drover("rollback", ".", "--yes"), 0, "loses 1 operation"))
+        self.assertNotIn("index returned", self.expect(self.drover("rollback", ".", "--discard-writes", "--yes"), 0, "loses 1 operation"))
         self.assert_cluster(OLD)
         self.assertEqual([self.call("GET", f"/{index}/_count")["count"] for index in ("large", "returned")], [3, 1])
 
@@ -149,14 +149,14 @@ class LongReturnTest(SafeguardCase):
         self.await_cluster()
         self.call("PUT", "/later/_doc/1?refresh", {})
         before = self.snapshot()
-        self.expect(self.drover("rollback", ".", "--plan"), 0, "loses 2 operations")
+        self.expect(self.drover("rollback", ".", "--discard-writes", "--plan"), 0, "loses 2 operations")
         self.expect(self.resume(), PAUSED, "which is not in the plan", "To go back")
         self.assertEqual(self.snapshot(), before)
         self.assert_cluster(NEW)
         self.assertEqual(self.call("GET", "/later/_count")["count"], 1)
-        self.expect(self.drover("rollback", ".", "--yes"), 0, "loses 2 operations")
+        self.expect(self.drover("rollback", ".", "--yes"), 0, "Kept every write")
         self.assert_cluster(OLD)
-        self.assertEqual(self.call("GET", "/large/_count")["count"], 3)
+        self.assertEqual([self.call("GET", f"/{index}/_count")["count"] for index in ("large", "returned", "later")], [3, 1, 1])
 
     def test_a_removed_container_is_not_created_again_without_its_data(self):
         self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node"))
@@ -185,7 +185,7 @@ class LongReturnTest(SafeguardCase):
         self.call("PUT", "/_snapshot/own", {"type": "fs", "settings": {"location": "/snap/own"}})
         self.expect(self.drover("plan", ".", "--to", NEW), 0, "a snapshot in repository own, and the data volume")
         self.expect(self.drover("upgrade", ".", "--to", "3.8.0", "--strategy", "rolling", "--accept-no-return", *UPGRADE[4:]), 0)
-        self.expect(self.drover("rollback", ".", "--yes"), 0, "the volume backup", "loses every write since")
+        self.expect(self.drover("rollback", ".", "--discard-writes", "--yes"), 0, "the volume backup", "loses every write since")
         self.assert_cluster(OLD)
 
     def test_a_failed_revert_can_be_rolled_back(self):

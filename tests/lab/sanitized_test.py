@@ -26,7 +26,7 @@ class SanitizedTest(RehearsalCase):
         write_file(self.searches, SHOP)
         self.says((*UPGRADE, *NO_TRIAL, "--rehearse", "--searches", str(self.searches)), 0, "Compared")
         client.write(500)
-        self.says(("rollback", ".", "--keep-writes", "--yes", *NO_TRIAL), 0, "Kept the writes")
+        self.says(("rollback", ".", "--yes", *NO_TRIAL), 0, "Kept every write")
         self.assertEqual(client.differences(), set())
 
     def assert_no_finding(self):

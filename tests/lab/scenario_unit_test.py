@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """The scenario generator and its oracle, without an Engine."""
 
-import contextlib
 import copy
 import re
 import tempfile
@@ -72,8 +71,8 @@ def dumped(path="", value=None):
     return dict(dump.cluster(client)) | dict(dump.container("h1", world["inspect"])) | image
 
 
-def kinds(before, after, backup=None):
-    return {difference.key.kind for difference in oracle.unexplained(before, after, VERSIONS, backup)}
+def kinds(before, after):
+    return {difference.key.kind for difference in oracle.unexplained(before, after, VERSIONS)}
 
 
 class GeneratorTest(unittest.TestCase):
@@ -130,7 +129,7 @@ class GeneratorTest(unittest.TestCase):
 class OracleTest(unittest.TestCase):
     def test_notices_each_kind_of_metadata_that_is_lost(self):
         for kind in set(METADATA) - {"cluster_uuid", "cluster_coordination", "indices"}:
-            self.assertIn(kind, kinds(dumped(), dumped(f"state/metadata/{kind}"), backup=dumped()))
+            self.assertIn(kind, kinds(dumped(), dumped(f"state/metadata/{kind}")))
 
     def test_notices_each_change_to_cluster_and_container(self):
         for kind, *change in (
@@ -156,7 +155,7 @@ class OracleTest(unittest.TestCase):
             ("network", "inspect/NetworkSettings/Networks/shop"),
             ("mount", "inspect/Mounts/0/Source", "/two"),
         ):
-            self.assertIn(kind, kinds(dumped(), dumped(*change), backup=dumped()), change)
+            self.assertIn(kind, kinds(dumped(), dumped(*change)), change)
 
     def test_notices_changes_on_the_host(self):
         for key in (Key("layer", "/stop.txt"), Key("volume", "data"), Key("image", "billing"), Key("started", "application")):
@@ -171,10 +170,8 @@ class OracleTest(unittest.TestCase):
         self.assertTrue(kinds({key: "image: a:2.17.1 # pin"}, {key: "image: a:2.19.1"}))
         self.assertTrue(kinds({key: "# 2.17.1"}, {key: "# 2.19.1"}))
 
-    def test_only_a_return_to_a_backup_may_lose_later_writes(self):
-        later = dumped() | {Key("document", "orders", "late"): {}}
-        self.assertFalse(kinds(later, dumped(), backup=dumped()))
-        self.assertTrue(kinds(later, dumped()))
+    def test_no_step_may_lose_a_document(self):
+        self.assertTrue(kinds(dumped() | {Key("document", "orders", "late"): {}}, dumped()))
 
     def test_the_load_client_may_add_documents_but_not_lose_them(self):
         written = {Key("document", oracle.LOAD_INDEX, "1"): {}}
@@ -255,47 +252,26 @@ class EngineEventsTest(unittest.TestCase):
 
 
 class LedgerTest(unittest.TestCase):
-    """Documents a, b and c are acknowledged 10, 20 and 30 seconds after the epoch, and plans are confirmed at 40."""
-
-    SINCE_15 = "since the stop at 1970-01-01T00:00:15.000Z"
-
-    def ledger(self, *losses):
+    def ledger(self, *reverts):
+        """Document a is acknowledged before a rollback, and b after it."""
         ledger = Ledger()
-        for document, at in zip("abc", (10, 20, 30), strict=True):
-            ledger.acknowledge(document, at)
-        for loss in losses:
-            ledger.confirm(f"rollback\n\nrolls back rollout 79cdd571 from volume backups (tier 2): {loss}\n\nchecks: loses 9 operations",
-                           40)
+        ledger.acknowledge("a", 10)
+        ledger.confirm(*advice.commands("drover rollback scenario"), 20)
+        ledger.acknowledge("b", 30)
+        for revert in reverts:
+            ledger.confirm(*advice.commands(revert), 40)
         return ledger
 
-    def test_only_the_loss_in_the_plan_is_allowed(self):
-        for losses, enough, too_few in (
-            ((), "abc", "ab"),
-            ((f"no loss of documents in open indexes: no client has written {self.SINCE_15}; any later change is lost",), "abc", "ab"),
-            ((f"loses 1 operation that a client has made {self.SINCE_15}",), "ab", "a"),
-            ((f"loses every write {self.SINCE_15}; Drover could not count them",), "a", "bc"),
-            (("loses what was written\n  since 1970-01-01T00:00:25.000Z",), "ab", "ac"),
-        ):
-            self.ledger(*losses).settle(set(enough))
-            self.assertRaisesRegex(LabError, "acknowledged documents are missing", self.ledger(*losses).settle, set(too_few))
+    def test_a_rollback_and_a_plain_revert_lose_nothing(self):
+        for ledger in (self.ledger(), self.ledger("drover rollout revert scenario")):
+            ledger.settle({"a", "b"})
+            self.assertRaisesRegex(LabError, "missing: a, b$", ledger.settle, set())
 
-    def test_a_plan_excuses_one_loss_only(self):
-        ledger = self.ledger("loses 2 operations")
-        ledger.settle(set("ab"))
-        ledger.settle(set("ab"))
-        self.assertRaisesRegex(LabError, "counted 0: b", ledger.settle, set("a"))
-
-    def test_a_revert_brings_back_what_the_rollback_lost(self):
-        for present, error in (("abc", False), ("abd", True)):
-            ledger = self.ledger("loses 1 operation")
-            ledger.settle(set("ab"))
-            ledger.acknowledge("d", 50)
-            ledger.confirm("reverts rollback 0123abcd: loses what was written since the rollback replaced the data", 60)
-            with self.assertRaisesRegex(LabError, ": c$") if error else contextlib.nullcontext():
-                ledger.settle(set(present))
-
-    def test_a_vague_loss_is_an_error(self):
-        self.assertRaisesRegex(LabError, "neither a count nor a time", self.ledger, "loses some writes")
+    def test_a_revert_discards_only_the_writes_since_the_rollback(self):
+        ledger = self.ledger("drover rollout revert scenario --discard-writes")
+        ledger.settle({"a"})
+        ledger.acknowledge("c", 50)
+        self.assertRaisesRegex(LabError, "missing: a, c$", ledger.settle, set())
 
 
 class AdviceTest(unittest.TestCase):

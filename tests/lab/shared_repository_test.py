@@ -54,7 +54,7 @@ class RepositoryCase(unittest.TestCase):
         self.assertLess(stats["incremental"]["size_in_bytes"], stats["total"]["size_in_bytes"] / 5)
 
     def roll_back(self, rollout, documents):
-        cli("rollout", "rollback", rollout["id"], "--tier", "3", "--yes")
+        cli("rollout", "rollback", rollout["id"], "--tier", "3", "--discard-writes", "--yes")
         self.assertEqual(baseline.versions(specs.load(NAME)), {"os-1": self.old})
         self.assertEqual(self.call("GET", "/seed-*/_count")["count"], documents)
 

@@ -24,8 +24,10 @@ int WayBackTest::AwaitEnd(const std::string& id) {
   return watch.exit_code;
 }
 
-std::string WayBackTest::RollBack() {
-  const Outcome back = Drover({"rollout", "rollback", id_, "--yes", "-v"});
+std::string WayBackTest::RollBack(const Arguments& options) {
+  Arguments command = {"rollout", "rollback", id_, "--yes", "-v"};
+  command.insert(command.end(), options.begin(), options.end());
+  const Outcome back = Drover(command);
   EXPECT_EQ(back.exit_code, 0) << back.command << "\n" << back.out << back.err;
   return back.Text();
 }

@@ -21,7 +21,7 @@ class WayBackTest : public RollTest {
   std::string Show() { return Drover({"rollout", "show", id_}).Text(); }
 
   // `drover rollout rollback`, to its end; what it printed.
-  std::string RollBack();
+  std::string RollBack(const Arguments& options = {});
   // The same, begun; returns its id.
   std::string BeginRollBack(const Arguments& options = {});
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Every rollback ends by itself while a log shipper writes, and counts what it loses. Usage: writing_clients_test.py BIN [TEST...]"""
+"""Every rollback ends by itself while a log shipper writes, and loses nothing. Usage: writing_clients_test.py BIN [TEST...]"""
 
 import collections
 import re
@@ -47,11 +47,9 @@ class ShipperCase(HealthCase):
 
     def roll_back_from_the_snapshot(self, shipper, version):
         shipper.day += 1
-        ending, lost = self.go_back(shipper, version, "rollback", NAME, "--tier", "3", *NO_TRIAL)
-        self.assert_counted(ending, lost)
+        self.assertEqual(self.go_back(shipper, version, "rollback", NAME, "--tier", "3", *NO_TRIAL, may_drop=[ALIAS_BEFORE_ELECTION])[1], 0)
         mappings = self.spec.client.call("GET", f"/{shipper.targets()['daily']}/_mapping")
         self.assertEqual([one["mappings"]["properties"]["kind"] for one in mappings.values()], [{"type": "keyword"}])
-        self.assertEqual(self.spec.client.call("GET", "/drover-saved-*?expand_wildcards=all"), {})
 
 
 class SnapshotTest(ShipperCase):
@@ -73,8 +71,9 @@ class LongTest(ShipperCase):
             self.assertEqual(self.go_back(shipper, SECURED_OLD, "rollback", NAME, "--tier", "1", *NO_TRIAL)[1], 0)
             self.upgrade(NEW, "--strategy", "full", "--accept-downtime")
             shipper.day += 1
-            for version, *command in ((SECURED_OLD, "rollback", NAME, "--tier", "2", *NO_TRIAL), (NEW, "rollout", "revert", NAME)):
-                self.assert_counted(*self.go_back(shipper, version, *command, may_drop=[ALIAS_BEFORE_ELECTION]))
+            rollback, revert = ("rollback", NAME, "--tier", "2", *NO_TRIAL), ("rollout", "revert", NAME, "--discard-writes")
+            self.assertEqual(self.go_back(shipper, SECURED_OLD, *rollback, may_drop=[ALIAS_BEFORE_ELECTION])[1], 0)
+            self.assert_counted(*self.go_back(shipper, NEW, *revert, may_drop=[ALIAS_BEFORE_ELECTION]))
             self.roll_back_from_the_snapshot(shipper, SECURED_OLD)
 
     def test_at_the_pause_of_a_major_upgrade(self):

@@ -47,6 +47,7 @@ def _add_evidence(commands, add) -> None:
             command.add_argument("--to", required=True, metavar="VERSION")
             command.add_argument("--load", required=True, metavar="FILE", help="what `lab load stop` printed")
             command.add_argument("--returned", action="store_true", help="one node must have failed and returned to VERSION")
+            command.add_argument("--rolled-back", action="store_true", help="the cluster was rolled back to VERSION, with downtime")
 
 
 def _print(data) -> None:
@@ -111,4 +112,4 @@ def _compare(arguments) -> None:
 
 
 def _summary(arguments) -> int:
-    return summary.show(arguments.name, arguments.to, arguments.load, arguments.returned)
+    return summary.show(arguments.name, arguments.to, arguments.load, arguments.returned, arguments.rolled_back)

@@ -62,7 +62,7 @@ class Pool:
 class Counters:
     """What happened so far; safe to use from all threads."""
 
-    NAMES = ("acknowledged", "verified", "lost", "writes", "reads", "retried", "failed_after_retries", "looks", "red")
+    NAMES = ("acknowledged", "verified", "lost", "writes", "reads", "retried", "failed_after_retries", "outdated", "looks", "red")
 
     def __init__(self):
         self._values = dict.fromkeys(self.NAMES, 0)
@@ -231,6 +231,7 @@ class Load:
                 self.counters.fail(str(e))
                 continue
             if found is None:
+                self.counters.add("outdated")
                 self.counters.fail(f"document {number} was acknowledged, and a read did not find it")
 
     def _look(self, client: Client) -> None:

@@ -54,6 +54,10 @@ class Cluster:
         """The same cluster, asked through its other endpoints only."""
         return Cluster([e for e in self.endpoints if e != endpoint] or self.endpoints, self._access)
 
+    def each(self) -> list["Cluster"]:
+        """One client for each endpoint. Such a client never sends a request twice."""
+        return [Cluster([endpoint], self._access) for endpoint in self.endpoints]
+
     def call(self, method: str, path: str, body=None, timeout: float = 70):
         """The decoded answer of the first endpoint that answers. HttpError for a refusal, LabError if none answers."""
         failures = []

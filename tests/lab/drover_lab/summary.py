@@ -7,13 +7,17 @@ from . import evidence
 from .shell import LabError
 
 
-def show(name: str, version: str, load_file: str, returned: bool) -> int:
+def show(name: str, version: str, load_file: str, returned: bool, rolled_back: bool = False) -> int:
     """Prints the summary of an upgrade to `version`; 0 if all of it is as it must be, else 1."""
     try:
         load = json.loads(Path(load_file).read_text(encoding="utf-8"))
     except (OSError, ValueError) as e:
         raise LabError(f"{load_file} does not hold what `lab load stop` printed: {e}") from e
     facts = verdicts(evidence.compare(name), load, version, returned)
+    if rolled_back:
+        facts = [fact for fact in facts if fact[1] not in ("failed requests", "snapshot", "restarts")]
+        facts.append((load["outdated"] == 0, "outdated reads", f"{load['outdated']} of {load['reads']}; "
+                                                               f"{load['failed_after_retries']} requests failed in the downtime"))
     for good, what, evidence_text in facts:
         print(f" {'✔' if good else '✘'} {what:<22} {evidence_text}")
     return 0 if all(good for good, _, _ in facts) else 1

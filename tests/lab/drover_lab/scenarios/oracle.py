@@ -45,17 +45,13 @@ def differences(before: Dump, after: Dump) -> list[Difference]:
     return [Difference(key, before.get(key), after.get(key)) for key in keys if before.get(key) != after.get(key)]
 
 
-def unexplained(before: Dump, after: Dump, versions: tuple[str, str], backup: Dump | None = None) -> list[Difference]:
-    """Differences that a successful step does not explain.
-
-    `backup` is given if Drover announced that it returns to one: documents that are not in it may then be absent.
-    """
+def unexplained(before: Dump, after: Dump, versions: tuple[str, str]) -> list[Difference]:
+    """Differences that a successful step does not explain."""
     found = [
         difference
         for difference in differences(before, after)
         if not any(re.fullmatch(pattern, " ".join(difference.key[:3])) for pattern in EXCEPTIONS)
         and not _is_version_edit(difference, versions)
-        and not (backup is not None and difference.key.kind == "document" and difference.after == backup.get(difference.key))
     ]
     whole = {d.key for d in found if None in (d.before, d.after) or d.key.kind == "service"}
     return [d for d in found if whole.isdisjoint(_owners(d.key))]

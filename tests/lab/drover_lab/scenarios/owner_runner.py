@@ -150,7 +150,7 @@ class OwnerRunner(Runner):
         elif command.verb in ("pause", "abort") and not _rests(before) and not before["state"].endswith("RESTORING"):
             wait_until(f"`{command}` to end the wait", lambda: _waits(self._rollout()) != _waits(before), INTERRUPT_TIMEOUT, 1)
         elif "--plan" not in command.words:
-            self.owner.ledger.confirm(output, began)
+            self.owner.ledger.confirm(command, began)
 
     def _wait(self) -> dict[str, Any]:
         rollout: dict[str, Any] = {}

@@ -30,7 +30,6 @@ class Runner:
         self.position = "setup"
         self.output = ""  # of the current step
         self.named: list[str] = []  # differences that Drover announced
-        self._backup: Dump = {}
         self._target = [NAME]  # how commands that plan name the cluster
 
     def run(self) -> bool:
@@ -127,21 +126,17 @@ class Runner:
         self._register(step)
         self._deliver(step, state)
         before = self.site.take_dump()
-        if step.startswith("upgrade"):
-            self._backup = before
-        # The manual says to keep clients away while a backup is restored.
-        loaded = self.scenario.load and step not in FROM_BACKUP
-        if loaded:
+        if self.scenario.load:
             load.start(NAME, LOAD_RATE, None)
         code, expected = self._perform(step), EXIT_CODES.get(step, 0)
         if code not in (expected, REFUSED):
             raise LabError(f"drover exited with {code}; expected {expected}, or {REFUSED} for a refusal")
         if self.scenario.secured and step in FROM_BACKUP and code != REFUSED:
             self._log_in_everywhere()
-        if loaded:
+        if self.scenario.load:
             counts = load.stop(NAME)
             say(f"load client: {counts['acknowledged']} writes, {counts['lost']} lost, {counts['failed_after_retries']} requests failed")
-            if counts["lost"] or (counts["failed_after_retries"] and step != "upgrade-full"):
+            if counts["lost"] or counts["outdated"] or (counts["failed_after_retries"] and step not in ("upgrade-full", *FROM_BACKUP)):
                 raise LabError(f"the load client lost writes or was not served: {counts}")
         after = self.site.take_dump()
         if code == REFUSED:
@@ -173,8 +168,7 @@ class Runner:
             starts = [key for key in after if key[:2] == ("started", "opensearch")]
             problems += [f"the node on {key.host} did not restart" for key in starts if after[key] == before[key]]
         said = oracle.notices(self._rollout())
-        backup = self._backup if step in FROM_BACKUP and "loses" in self.output else None
-        for difference in oracle.unexplained(before, after, edit, backup):
+        for difference in oracle.unexplained(before, after, edit):
             (self.named if oracle.is_named(difference, said) else problems).append(str(difference))
         return problems
 
@@ -221,7 +215,6 @@ class Runner:
         if self.scenario.mode != "single-host":
             return run([*argv, "--address", drover.TARGET, *arguments], check=False, timeout=2 * STEP_TIMEOUT)
         project = self.site.projects[0]
-        # The ledger reads the loss from the detailed plan.
         argv += ["-v", *([] if {".", "--local"} & set(arguments) else ["--local"]), *arguments]
         return terminal.execute(project.host, argv, project.directory, local.variables(project.host))
 

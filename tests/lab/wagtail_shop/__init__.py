@@ -1,0 +1,1 @@
+"""The Wagtail application of real_clients_test.py."""
