@@ -1,42 +1,94 @@
 #!/usr/bin/python3
-"""The speed of `rollback --keep-writes` against that of _reindex, and the controller's memory."""
+"""A rollback's downtime against that of a restart, the speed of its copy against that of _reindex, and the controller's memory."""
 
+import itertools
 import json
+import os
 import re
-import subprocess
 import sys
 import time
+from collections.abc import Iterable
 from pathlib import Path
-from typing import TextIO
+from subprocess import run
+from typing import NamedTuple, TextIO
 
-from bench_downtime import HOST
+from bench_downtime import HOST, STOCK_FROM, STOCK_TO, Client, with_stock_jvm
 from bench_options import option_parser
 from bench_report import Amount, Row, report
-from bench_roll import BIN, FROM, NAME, TO, lab, ratio_row
-from drover_lab import clusters, hosts, local, network, specs
-from drover_lab.engine import entered
+from bench_roll import BIN, LAB, NAME, lab, ratio_row, say
+from drover_lab import clusters, hosts, local, specs
 from drover_lab.shell import LabError
 
-AIM, MEMORY_LIMIT, BATCH = 2, 1.25, 10_000
+DOWNTIME_AIM, APPENDED_SECONDS, COPY_AIM, MEMORY_LIMIT = 2.5, 60, 1, 1.25
+BATCH = 10_000
+INDEX = "bulk-0"  # which Client searches
 QUICK = ("--yes", "--waive", "T1", "--reason", "benchmark")
 
 
-def start(*arguments: str) -> subprocess.Popen[str]:
-    command = entered(network.namespace_path(HOST), [BIN / "drover", arguments[0], specs.load(NAME).folder(HOST), *arguments[1:]])
-    return subprocess.Popen(command, env=hosts.environment(HOST) | local.variables(HOST), stdout=subprocess.PIPE,
-                            stderr=subprocess.STDOUT, text=True)
+class Size(NamedTuple):
+    label: str
+    before: int  # documents in the backup
+    appended: int
+    updated: int = 0
+    deleted: int = 0
 
 
-def finish(process: subprocess.Popen[str], log: TextIO) -> float:
-    """Returns the seconds from the first line of the copy to the end."""
+SIZES = {"small": Size("10,000 changes on 100,000 documents", 100_000, 2000, 4000, 4000),
+         "large": Size("10,000 changes on 1,000,000 documents", 1_000_000, 2000, 4000, 4000),
+         "appended": Size("1,000,000 appended documents", 0, 1_000_000)}
+
+
+def drover(log: TextIO, verb: str, *options: str) -> None:
+    command = [LAB, "host", "exec", HOST, "--", BIN / "drover", verb, specs.load(NAME).folder(HOST), *options, *QUICK]
+    if status := run(command, env=os.environ | local.variables(HOST), stdout=log, stderr=log, check=False).returncode:
+        raise LabError(f"drover {verb} exited with {status}; see {log.name}")
+
+
+def bulk(action: str, numbers: Iterable[int], revision: int = 0) -> None:
+    client, pending = specs.load(NAME).client, iter(numbers)
+    while batch := list(itertools.islice(pending, BATCH)):
+        lines = [f'{{"{action}":{{"_id":"{n}"}}}}\n' for n in batch]
+        if action != "delete":
+            sources = (json.dumps({"n": n, "revision": revision, "text": f"word{n % 1000} " * 20}) for n in batch)
+            lines = [f"{line}{source}\n" for line, source in zip(lines, sources, strict=True)]
+        if client.call("POST", f"/{INDEX}/_bulk?filter_path=errors", "".join(lines).encode())["errors"]:
+            raise LabError(f"a bulk request to {INDEX} has failed")
+    client.call("POST", f"/{INDEX}/_flush")
+
+
+def change(size: Size) -> None:
+    """Updates and deletions are spread over all documents."""
+    bulk("index", range(size.before, size.before + size.appended))
+    bulk("index", (n * size.before // size.updated for n in range(size.updated)), revision=1)
+    bulk("delete", (n * size.before // size.deleted + 1 for n in range(size.deleted)))
+
+
+def verify(size: Size) -> None:
+    client = specs.load(NAME).client
+    client.call("POST", f"/{INDEX}/_refresh")
+    found = [client.call("GET", f"/{INDEX}/_count{query}")["count"] for query in ("", "?q=revision:1")]
+    if found != (expected := [size.before + size.appended - size.deleted, size.updated]):
+        raise LabError(f"the counts of all and of updated documents are {found} after the rollback; expected {expected}")
+
+
+def searching() -> Client:
+    client = Client()
+    client.start()
+    return client
+
+
+def reindex_seconds(count: int) -> float:
+    """Under the same searches as the copy."""
+    client, searches = specs.load(NAME).client, searching()
+    client.call("PUT", "/reindexed", {"settings": {"number_of_replicas": 0}})
     began = time.monotonic()
-    is_copying = False
-    for line in process.stdout or ():
-        log.write(line)
-        if "Copying the writes" in line and not is_copying:
-            began, is_copying = time.monotonic(), True
-    if process.wait() != 0:
-        raise LabError(f"drover exited with {process.returncode}; see {log.name}")
+    # A direct answer has more headers than Python's client accepts.
+    order = {"source": {"index": INDEX}, "dest": {"index": "reindexed"}}
+    task = client.call("POST", "/_reindex?refresh&wait_for_completion=false", order)["task"]
+    created = client.call("GET", f"/_tasks/{task}?wait_for_completion=true&timeout=30m", timeout=1800)["response"]["created"]
+    searches.done.set()
+    if created != count:
+        raise LabError(f"_reindex has copied {created} of {count} documents")
     return time.monotonic() - began
 
 
@@ -46,45 +98,55 @@ def controller_megabytes() -> float:
     return sum(map(int, re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{pid}/status").read_text(encoding="utf-8")))) / 1000
 
 
-def measure(count: int, log: TextIO) -> tuple[list[Row], float]:
+def measure(size: Size, log: TextIO) -> tuple[list[Row], float]:
     """Also returns the peak memory."""
-    lab("down", log=log)
-    lab("up", "--hosts", "1", log=log)
-    lab("images", FROM, TO, log=log)
-    clusters.bring_up(NAME, FROM, [HOST], 1, "512m", "plain", None, "opensearch")
-    client = specs.load(NAME).client
-    for index in ("logs", "reindexed"):
-        client.call("PUT", f"/{index}", {"settings": {"number_of_replicas": 0}})
-    finish(start("upgrade", "--to", TO, "--accept-downtime", *QUICK), log)
-    for first in range(0, count, BATCH):
-        lines = ('{"index":{}}\n' + json.dumps({"n": n, "text": f"word{n % 1000} " * 20}) + "\n" for n in range(first, first + BATCH))
-        client.call("POST", "/logs/_bulk?filter_path=errors", "".join(lines).encode())
-    finish(start("rollback", *QUICK), log)
-    copy = finish(start("rollback", "--keep-writes", "--yes"), log)
-    memory = controller_megabytes()
-    began = time.monotonic()
-    # A direct answer has more headers than Python's client accepts.
-    order = {"source": {"index": "logs"}, "dest": {"index": "reindexed"}}
-    task = client.call("POST", "/_reindex?refresh&wait_for_completion=false", order)["task"]
-    answer = client.call("GET", f"/_tasks/{task}?wait_for_completion=true&timeout=30m", timeout=1800)["response"]
-    reindex = time.monotonic() - began
+    clusters.bring_up(NAME, STOCK_FROM, [HOST], 1, "512m", "plain", None, "opensearch", prepare=with_stock_jvm)
+    specs.load(NAME).client.call("PUT", f"/{INDEX}", {"settings": {"number_of_replicas": 0}})
+    bulk("index", range(size.before))
+    drover(log, "upgrade", "--to", STOCK_TO, "--accept-downtime")
+    change(size)
+    client = searching()
+    hosts.compose(HOST, NAME, "restart")
+    stopped, opened = client.longest_gap()
+    restart = opened - stopped
+    client = searching()
+    drover(log, "rollback")
+    ended, memory = time.time(), controller_megabytes()
+    stopped, opened = client.longest_gap()
+    downtime = opened - stopped
+    verify(size)
+    say(f"{size.label}: down for {downtime:.1f} s, and for {restart:.1f} s in a restart")
+    rows: list[Row] = [(f"{size.label}: downtime of docker compose restart, seconds", f"{restart:.1f}", "", True)]
+    what = f"{size.label}: downtime of the rollback, seconds"
+    if size.before:
+        rows += [(what, f"{downtime:.1f}", "", True), ratio_row(f"{size.label}: rollback / restart", downtime / restart, DOWNTIME_AIM)]
+    else:
+        copy, reindex = ended - opened, reindex_seconds(size.appended)
+        rows += [(what, f"{downtime:.1f}", f"≤ {APPENDED_SECONDS}", downtime <= APPENDED_SECONDS),
+                 (f"{size.label}: the copy after the opening, and _reindex, seconds", f"{copy:.1f}, {reindex:.1f}", "", True),
+                 ratio_row(f"{size.label}: copy / _reindex", copy / reindex, COPY_AIM)]
     local.remove(HOST)
-    if answer["created"] != count:
-        raise LabError(f"{answer['created']} of {count} documents were kept")
-    label = f"{count:,} documents"
-    return [(f"{label}: the copy, and _reindex, seconds", f"{copy:.1f}, {reindex:.1f}", "", True),
-            ratio_row(f"{label}: copy / _reindex", copy / reindex, AIM),
-            Amount(f"{label}: peak memory of the controller, MB", f"{memory:.0f}")], memory
+    clusters.remove(NAME)
+    return [*rows, Amount(f"{size.label}: peak memory of the controller, MB", f"{memory:.0f}")], memory
 
 
 def main() -> int:
     """Prints the table; returns 1 if a limit was exceeded."""
-    arguments = option_parser("keep_writes").parse_args()
+    parser = option_parser("keep_writes")
+    parser.add_argument("--only", choices=SIZES)
+    arguments = parser.parse_args()
+    if arguments.only and arguments.record:
+        parser.error("--record replaces the figures of all sizes, so it cannot be combined with --only")
     with open(arguments.log, "a", encoding="utf-8") as log:
-        (small, least), (large, most) = (measure(count, log) for count in (100_000, 1_000_000))
         lab("down", log=log)
-    growth = Amount("peak memory, most / fewest documents", f"{most / least:.2f}", MEMORY_LIMIT)
-    return report("keep_writes", "one run", [*small, *large, growth], arguments.record)
+        lab("up", "--hosts", "1", log=log)
+        lab("images", "--distribution", STOCK_FROM, STOCK_TO, log=log)
+        results = [measure(size, log) for name, size in SIZES.items() if arguments.only in (None, name)]
+        lab("down", log=log)
+    rows, peaks = [row for some, _ in results for row in some], [peak for _, peak in results]
+    if not arguments.only:
+        rows.append(Amount("peak memory, largest / smallest", f"{max(peaks) / min(peaks):.2f}", MEMORY_LIMIT))
+    return report("keep_writes", "one run, stock JVM options", rows, arguments.record)
 
 
 if __name__ == "__main__":
