@@ -2,6 +2,7 @@ drover_room(drover_compose
   SOURCES
     compose_verbs.cc
     make_host_verbs.cc
+    containers/closing.cc
     containers/definition.cc
     containers/dry_run_up.cc
     containers/edited_config.cc

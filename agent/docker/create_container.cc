@@ -22,11 +22,7 @@ Status CompleteContainer(EngineApi* api, const std::string& id, const SplitReque
     DROVER_RETURN_IF_ERROR(
         api->Open("POST", target, Within(kCreateTimeout), body, ApiVersion::kOwn).status());
   }
-  for (const InlineFile& file : files) {
-    const std::string target = ArchiveTarget(id, "/") + (file.for_user ? "&copyUIDGID=true" : "");
-    DROVER_RETURN_IF_ERROR(
-        api->Open("PUT", target, Within(kCreateTimeout), PackFile(file)).status());
-  }
+  for (const InlineFile& file : files) DROVER_RETURN_IF_ERROR(UploadFile(api, id, file));
   return OkStatus();
 }
 
@@ -53,6 +49,11 @@ StatusOr<std::string> CreateConnected(EngineApi* api, const std::string& name,
   if (completed.ok()) return id;
   api->Open("DELETE", "/containers/" + Escaped(id), Within(kCreateTimeout)).IgnoreError();
   return completed;
+}
+
+Status UploadFile(EngineApi* api, const std::string& id, const InlineFile& file) {
+  const std::string target = ArchiveTarget(id, "/") + (file.for_user ? "&copyUIDGID=true" : "");
+  return api->Open("PUT", target, Within(kCreateTimeout), PackFile(file)).status();
 }
 
 StatusOr<std::string> DownloadDefinition(EngineApi* api, const std::string& id) {

@@ -16,7 +16,8 @@ StatusOr<std::string> CreateConnected(EngineApi* api, const std::string& name,
                                       const std::string& request,
                                       const std::vector<InlineFile>& files);
 
-// Engine::ReadDefinition and ReadContainerFile.
+// Engine::WriteContainerFile, ReadDefinition and ReadContainerFile.
+Status UploadFile(EngineApi* api, const std::string& id, const InlineFile& file);
 StatusOr<std::string> DownloadDefinition(EngineApi* api, const std::string& id);
 StatusOr<InlineFile> DownloadFile(EngineApi* api, const std::string& id, const std::string& path);
 

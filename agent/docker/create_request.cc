@@ -1,5 +1,6 @@
 #include "agent/docker/create_request.h"
 
+#include <chrono>
 #include <nlohmann/json.hpp>
 #include <set>
 
@@ -9,6 +10,7 @@ namespace {
 using nlohmann::json;
 
 constexpr char kTrialHostname[] = "drover-trial";
+constexpr char kConfigHashLabel[] = "com.docker.compose.config-hash";
 
 template <typename Result, typename Edit>
 StatusOr<Result> EditRequest(const std::string& text, const Edit& edit) {
@@ -24,13 +26,26 @@ std::string StringOf(const json& value) {
   return value.is_string() ? value.get<std::string>() : "";
 }
 
+std::string TargetOfBind(const json& bind) {
+  const std::string rest = StringOf(bind).substr(StringOf(bind).find(':') + 1);
+  return CleanPath(rest.substr(0, rest.find(':')));
+}
+
+void ReplaceMount(const ContainerMount& mount, json& host) {
+  json binds = json::array({mount.source + ":" + mount.destination + ":z"}), others = json::array();
+  for (const json& bind : host["Binds"]) {
+    if (TargetOfBind(bind) != mount.destination) binds.push_back(bind);
+  }
+  for (json& other : host["Mounts"]) {
+    if (CleanPath(StringOf(other["Target"])) != mount.destination) others.push_back(other);
+  }
+  host.update({{"Binds", binds}, {"Mounts", others}});
+}
+
 // Names the volumes that the Engine has created for the container.
 void KeepAnonymousVolumes(json& mounted, json& host) {
   std::set<std::string> bound;
-  for (const json& bind : host["Binds"]) {
-    const std::string rest = StringOf(bind).substr(StringOf(bind).find(':') + 1);
-    bound.insert(CleanPath(rest.substr(0, rest.find(':'))));
-  }
+  for (const json& bind : host["Binds"]) bound.insert(TargetOfBind(bind));
   for (json& mount : mounted) {
     const std::string name = StringOf(mount["Name"]);
     const std::string target = CleanPath(StringOf(mount["Destination"]));
@@ -170,6 +185,33 @@ StatusOr<std::string> MovedRequest(const std::string& request, const ContainerDe
     body["Image"] = image;
     body["Labels"][kMovedLabel] = "true";
     if (image != former.image) body["Labels"][kImageNameLabel] = former.image;
+    return body.dump();
+  });
+}
+
+StatusOr<std::string> ClosedRequest(const std::string& request, uint16_t port,
+                                    const std::vector<ContainerMount>& mounts) {
+  return EditRequest<std::string>(request, [&](json& body) {
+    const std::string number = std::to_string(port);
+    json& labels = body["Labels"];
+    // Such as the container of a hook.
+    if (!labels.contains(kConfigHashLabel)) return request;
+    labels[kConfigHashLabel] = "closed";
+    labels[kClosedLabel] = number;
+    for (const json& entry : body["Env"]) {
+      if (StringOf(entry).starts_with(std::string(kHttpPortSetting) + "="))
+        labels[kOpenPortLabel] = entry;
+    }
+    body["Env"] = WithVariables(body["Env"], {{kHttpPortSetting, number}});
+    body["Healthcheck"]["StartPeriod"] = std::chrono::nanoseconds(std::chrono::years(1)).count();
+    json& host = body["HostConfig"];
+    for (const ContainerMount& mount : mounts) ReplaceMount(mount, host);
+    // The agent has no other route to a rootless Engine's network, or to an overlay.
+    const std::string mode = StringOf(host["NetworkMode"]);
+    if (mode != "host" && !mode.starts_with("container:")) {
+      body["ExposedPorts"][number + "/tcp"] = json::object();
+      host["PortBindings"][number + "/tcp"] = json::array({{{"HostIp", "127.0.0.1"}}});
+    }
     return body.dump();
   });
 }

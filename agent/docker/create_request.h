@@ -30,6 +30,16 @@ StatusOr<std::string> MovedRequest(const std::string& request, const ContainerDe
 StatusOr<std::string> WithImage(const std::string& request, const std::string& image,
                                 const std::string& only = "");
 
+// On a closed container: its HTTP port, and the variable for that as the Compose files set it.
+inline constexpr char kClosedLabel[] = "drover.closed";
+inline constexpr char kOpenPortLabel[] = "drover.open-port";
+inline constexpr char kHttpPortSetting[] = "http.port";
+// The node serves HTTP on `port`, which is published only at a random port of the loopback address,
+// and its health check does not fail. `mounts` replace those at their destinations. Compose's next
+// `up` finds that the container differs from the files.
+StatusOr<std::string> ClosedRequest(const std::string& request, uint16_t port,
+                                    const std::vector<ContainerMount>& mounts);
+
 // For a container that only shows that the Engine accepts `request`. It is no part of a project,
 // and its creation neither fills nor relabels a volume.
 StatusOr<std::string> ProbeRequest(const std::string& request);

@@ -111,6 +111,7 @@ struct ContainerDetail {
   bool stopping = false;      // it still runs after its stop signal; only Podman reports this
   std::string manifest = {};  // the digest of its image's manifest; only with the containerd store
   std::string health_output = {};  // of its last health check; may hold secrets
+  uint16_t closed_port = 0;        // see ClosedRequest; 0 if it is open
 };
 
 enum class FileChange { kChanged, kAdded, kDeleted };  // numbered as in the Engine's API
@@ -260,6 +261,8 @@ struct GuardRules {
   std::string configured_image = {};
   // If set, a new container gets the image of `keep` instead of this one, and kMovedLabel.
   std::string replaced_image = {};
+  // If set, it gives the body with which a container is created.
+  std::function<StatusOr<std::string>(const std::string& request)> edit_request = {};
 };
 
 // The socket is there for as long as this lives.
@@ -331,6 +334,9 @@ class Engine {
   // NOT_FOUND unless it is a regular file.
   virtual StatusOr<InlineFile> ReadContainerFile(const std::string& id,
                                                  const std::string& path) = 0;
+  virtual Status WriteContainerFile(const std::string& /*id*/, const InlineFile& /*file*/) {
+    return Unimplemented("This Engine client cannot write files");
+  }
   virtual Status StartContainer(const std::string& id) = 0;
   // The exit code of `command` in a running container. Its output is discarded.
   virtual StatusOr<int> RunInContainer(const std::string& /*id*/,

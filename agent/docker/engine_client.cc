@@ -235,6 +235,10 @@ class EngineClient final : public Engine {
     return CreateConnected(&api_, name, request, files);
   }
 
+  Status WriteContainerFile(const std::string& id, const InlineFile& file) override {
+    return UploadFile(&api_, id, file);
+  }
+
   StatusOr<InlineFile> ReadContainerFile(const std::string& id, const std::string& path) override {
     return DownloadFile(&api_, id, path);
   }

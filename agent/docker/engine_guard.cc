@@ -83,6 +83,7 @@ class Gate {
     if (!rules_.configured_image.empty() && ApiPath(target) == "/containers/create")
       return UseKeptImage(body);
     if (IsAboutReplacedImage(request)) return ReplaceImage(request, body);
+    if (rules_.edit_request && ApiPath(target) == "/containers/create") return EditCreation(body);
     switch (call.kind) {
       case GuardedCall::Kind::kRemoveContainer:
         return kept ? PutAside() : "";
@@ -134,6 +135,13 @@ class Gate {
     const StatusOr<ContainerDetail> kept = engine_->InspectContainer(rules_.keep);
     if (!kept.ok()) return Reply(500, ErrorJson(Message(kept.status())));
     body = WithImage(body, LocalImageId(engine_, *kept), rules_.configured_image).value_or(body);
+    return "";
+  }
+
+  std::string EditCreation(std::string& body) const {
+    StatusOr<std::string> edited = rules_.edit_request(body);
+    if (!edited.ok()) return Reply(500, ErrorJson(Message(edited.status())));
+    body = *std::move(edited);
     return "";
   }
 

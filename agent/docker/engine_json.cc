@@ -125,6 +125,16 @@ void AddSurroundings(const json& object, ContainerDetail* result) {
   }
 }
 
+// The variables are those of the Compose files, because the owner's shell is inferred from them.
+void AddClosing(ContainerDetail* container) {
+  const auto& labels = container->labels;
+  if (!labels.contains(kClosedLabel)) return;
+  container->closed_port =
+      static_cast<uint16_t>(std::strtoul(labels.at(kClosedLabel).c_str(), nullptr, 10));
+  std::erase(container->environment, std::string(kHttpPortSetting) + "=" + labels.at(kClosedLabel));
+  if (labels.contains(kOpenPortLabel)) container->environment.push_back(labels.at(kOpenPortLabel));
+}
+
 ContainerDetail ToDetail(const json& object) {
   const json& state = Object(object, "State");
   const json& config = Object(object, "Config");
@@ -157,6 +167,7 @@ ContainerDetail ToDetail(const json& object) {
   if (result.image == result.image_id && result.labels.contains(kImageNameLabel))
     result.image = result.labels.at(kImageNameLabel);
   result.environment = Texts(config, "Env");
+  AddClosing(&result);
   AddMounts(object, &result);
   result.ports = Ports(Object(object, "NetworkSettings"));
   AddSurroundings(object, &result);

@@ -35,7 +35,9 @@ class Policy {
   Status AllowsVerb(const std::string& verb) const;
   // `reference` is an image reference; its repository must match a pattern.
   Status AllowsImage(const std::string& reference) const;
-  // `port` is a container's own port.
+  // Whether data may be replaced. That covers a closed node and a copy of the retained data.
+  Status AllowsRollback() const;
+  // `port` is a container's own port, or 0 for that of a closed node.
   Status AllowsTunnel(uint32_t port) const;
   Status AllowsStopTime(Millis timeout) const;
   Millis LongestStop() const { return max_stop_time_; }

@@ -27,6 +27,7 @@ struct ContainerFacts {
   Millis age{};      // of the present run
   NodeRun run = {};  // empty unless the container looks like a node to its agent
   std::string health_output = {};
+  bool closed = false;  // to clients, by a rollback
 };
 
 // No value: that could not be read, or was not checked.

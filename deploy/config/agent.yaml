@@ -17,7 +17,8 @@ images: []
 
 # Allowed operations: `all`, or a list of these.
 # Upgrades and restarts: PullImage, SetImage, RestoreFile, StopService, UpService, CopyVolume.
-# Rollbacks: RestoreVolume and SetAsideVolume, which retain a stopped container's data in its volume.
+# Rollbacks: RestoreVolume and SetAsideVolume, which retain a stopped container's data in its volume,
+# and let the controller read that data and write it to the restored node.
 # Removing retained data and backups: RemoveLeftover.
 # Running a temporary container for `drover rehearse`: Rehearse.
 verbs: []

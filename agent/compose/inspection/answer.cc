@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "agent/compose/containers/closing.h"
 #include "agent/compose/containers/container_variable.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/path_faults.h"
@@ -212,6 +213,7 @@ void ProjectInspector::AddServiceFacts(const v1::InspectProject& query, const Ho
        DifferencesOf(*container, service->name(), *config->second, parts_.engine)) {
     *service->add_differences() = std::move(difference);
   }
+  DropDifferencesOfClosing(*container, service);
 }
 
 // A project that is not told along says why once it is asked for.

@@ -3,6 +3,7 @@
 #include <unistd.h>
 #include <algorithm>
 #include <iterator>
+#include "agent/compose/containers/closing.h"
 #include "agent/compose/containers/definition.h"
 #include "agent/compose/containers/dry_run_up.h"
 #include "agent/compose/containers/edited_config.h"
@@ -131,6 +132,7 @@ void ContainerComparer::Compare(const v1::InspectProject& query, const ProjectVi
   for (const auto& [name, value] : edited) after.place.shell[name] = value;
   const Status compared = CompareByDryRun(query.layer_rules(), after, *container, options, service);
   if (!compared.ok()) comparison.add_gaps(ValidUtf8(ToOperationError(compared).message()));
+  DropDifferencesOfClosing(*container, service);
   ExplainMounts(*way->files, edited, before_edit, service);
   NoteUnusedOverride(way->place, service);
   for (const std::string& name :

@@ -54,6 +54,7 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   to->set_restart_count(detail.restart_count);
   to->set_oom_killed(detail.oom_killed);
   to->set_hostname(detail.hostname);
+  to->set_closed(detail.closed_port != 0);
   to->set_host_network(detail.network_mode == "host");
   to->set_restart_policy(detail.restart_policy);
   for (const ContainerNetwork& network : detail.networks) {

@@ -100,6 +100,7 @@ Status OperationValidator::CheckArguments(const v1::StartOperation& order) {
   }
   const std::shared_ptr<const Policy> policy = parts_.policy->Current();
   DROVER_RETURN_IF_ERROR(policy->AllowsVerb(named->verb));
+  if (order.verb().up_service().closed()) DROVER_RETURN_IF_ERROR(policy->AllowsRollback());
   if (named->service && !IsServiceName(*named->service)) {
     return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
                      "\"" + named->service->substr(0, 200) + "\" is not a valid service name");

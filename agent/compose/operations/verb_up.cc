@@ -1,5 +1,6 @@
 // A service comes up. Its container from before stays until a new one has started, and is the way
 // back until then.
+#include "agent/compose/containers/closing.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/settle.h"
 #include "agent/compose/editing/traced_image.h"
@@ -9,6 +10,7 @@
 #include "agent/compose/operations/start_operations.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/project/service_hooks.h"
+#include "agent/docker/create_request.h"
 #include "common/base/files.h"
 
 namespace drover::agent {
@@ -100,11 +102,28 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
   DROVER_RETURN_IF_ERROR(KeepsFileImage(verb.service(), verb.kept(), image));
   rules.pulls = BuildFileOf(prepared.files, verb.service()).empty() &&
                 parts_.engine->InspectImage(image).status().code() == StatusCode::kNotFound;
-  rules.may_start = [&](const std::string& id) { return MayStart(job, before, id); };
+  const uint16_t port = ClosedPortOf(job.order.project(), verb.service());
+  const std::string directory =
+      parts_.state_dir + "/closed/" + job.order.project() + "." + verb.service();
+  if (verb.closed()) {
+    DROVER_ASSIGN_OR_RETURN(ReplacedFiles replaced,
+                            CloseMountedSettings(parts_.engine, before, port, directory));
+    rules.edit_request = [port, mounts = std::move(replaced.mounts)](const std::string& request) {
+      return ClosedRequest(request, port, mounts);
+    };
+  }
+  rules.may_start = [&](const std::string& id) {
+    if (verb.closed()) CloseOwnSettings(parts_.engine, id, port);
+    return MayStart(job, before, id);
+  };
   RunOptions options = OptionsOf(job);
   options.on_line = TellingLines(job.progress);
-  return parts_.guarded->GuardedUp(prepared.place, prepared.files,
-                                   {verb.service(), verb.recreate(), rules.pulls}, rules, options);
+  const UpRequest request{verb.service(), verb.recreate() || verb.closed(), rules.pulls};
+  DROVER_RETURN_IF_ERROR(
+      parts_.guarded->GuardedUp(prepared.place, prepared.files, request, rules, options));
+  std::error_code ignored;
+  if (!verb.closed()) std::filesystem::remove_all(directory, ignored);
+  return OkStatus();
 }
 
 StatusOr<StartOperations::Definition> StartOperations::DefinitionOf(const Job& job,
@@ -259,7 +278,9 @@ StatusOr<v1::OperationEnd> StartOperations::ExamineUp(const v1::UpService& verb,
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail container,
                           parts_.engine->InspectContainer(found->id));
   const bool made_since = container.created_at >= started_at;
-  if (container.state != "running" || (verb.recreate() && !made_since)) return Interrupted();
+  if (container.state != "running" || (verb.recreate() && !made_since) ||
+      verb.closed() != (container.closed_port != 0))
+    return Interrupted();
   const StatusOr<std::string> wanted = ImageToStart(parts_.catalog, prepared, verb.service());
   if (!wanted.ok()) return AsVerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, wanted.status());
   const StatusOr<ImageDetail> image = parts_.engine->InspectImage(*wanted);

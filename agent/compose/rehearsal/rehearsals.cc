@@ -42,6 +42,12 @@ bool ReportsPlainHttp(const std::string& line) {
   return RE2::PartialMatch(line, words);
 }
 
+// The copy of the writes is a part of a rollback.
+Status AllowsRehearsal(const Policy& policy, const v1::StartRehearsal& order) {
+  if (!order.copy().retained().empty() && policy.AllowsRollback().ok()) return OkStatus();
+  return policy.AllowsVerb("Rehearse");
+}
+
 }  // namespace
 
 struct Rehearsals::Present {
@@ -110,7 +116,7 @@ Status Rehearsals::CheckOrder(const std::string& id, const v1::StartRehearsal& o
   }
   if (order.port() == 0 || order.port() > 65'535) return InvalidArgument("The port is invalid");
   const std::shared_ptr<const Policy> policy = parts_.policy->Current();
-  DROVER_RETURN_IF_ERROR(policy->AllowsVerb("Rehearse"));
+  DROVER_RETURN_IF_ERROR(AllowsRehearsal(*policy, order));
   return policy->AllowsImage(order.image());
 }
 
@@ -330,8 +336,8 @@ StatusOr<v1::Rehearsal> Rehearsals::Look(const std::string& id) {
 
 StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
                                                const v1::CallRehearsal& call) {
-  DROVER_RETURN_IF_ERROR(parts_.policy->Current()->AllowsVerb("Rehearse"));
   DROVER_ASSIGN_OR_RETURN(const std::shared_ptr<Present> present, Find(id));
+  DROVER_RETURN_IF_ERROR(AllowsRehearsal(*parts_.policy->Current(), present->order));
   std::string container;
   {
     const std::lock_guard lock(mutex_);

@@ -80,6 +80,16 @@ std::optional<std::string> WithSettings(const std::string& text, const v1::Start
   }
 }
 
+Status ReplacedFiles::AddMount(const InlineFile& file, const std::string& path,
+                               const std::string& directory) {
+  // It may hold secrets, and the container's user must read it: the directory keeps others out.
+  std::filesystem::create_directories(directory);
+  std::filesystem::permissions(directory, std::filesystem::perms::owner_all);
+  const std::string source = directory + "/settings-" + std::to_string(mounts.size());
+  mounts.push_back({"bind", "", source, path});
+  return WriteFileAtomically(source, file.content, 0666);
+}
+
 void ReplacedFiles::RemoveFrom(std::vector<ContainerMount>& others) const {
   std::erase_if(others, [this](const ContainerMount& other) {
     return std::ranges::count(mounts, other.destination, &ContainerMount::destination) > 0;
@@ -104,12 +114,7 @@ StatusOr<std::string> CreateWithSettings(
       replaced.files.push_back(*std::move(file));
       continue;
     }
-    // It may hold secrets, and the container's user must read it: the directory keeps others out.
-    std::filesystem::create_directories(directory);
-    std::filesystem::permissions(directory, std::filesystem::perms::owner_all);
-    const std::string source = directory + "/settings-" + std::to_string(replaced.mounts.size());
-    DROVER_RETURN_IF_ERROR(WriteFileAtomically(source, *content, 0666));
-    replaced.mounts.push_back({"bind", "", source, path});
+    DROVER_RETURN_IF_ERROR(replaced.AddMount(*file, path, directory));
   }
   if (replaced.mounts.empty() && replaced.files.empty()) return first;
   DROVER_RETURN_IF_ERROR(engine->RemoveContainer(first));

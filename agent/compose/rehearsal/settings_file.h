@@ -23,6 +23,8 @@ struct ReplacedFiles {
   std::vector<ContainerMount> mounts;  // for those in a mount, which must stay as it is
   std::vector<InlineFile> files;
 
+  // Writes `file` into `directory`, which is the agent's own, for a mount at `path`.
+  Status AddMount(const InlineFile& file, const std::string& path, const std::string& directory);
   // Removes those of `others` that one of `mounts` replaces.
   void RemoveFrom(std::vector<ContainerMount>& others) const;
 };

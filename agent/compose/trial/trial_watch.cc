@@ -62,9 +62,17 @@ std::optional<v1::TrialRun> TrialWatch::Check(const ContainerDetail& container, 
     if (fatal_at_) {
       if (now < *fatal_at_ + (health::RootCause(log).empty() ? kTrialCauseWait : kTrialExitWait))
         return std::nullopt;
-    } else if ((ports.ok() && ports->contains(verb_.port())) || LogsReadiness(verb_, log)) {
+    } else if ((ports.ok() && (ports->contains(verb_.port()) || ports->contains(closed_port_))) ||
+               LogsReadiness(verb_, log)) {
       v1::TrialRun run = StartedTrial(UsesDataPaths(engine_, verb_, container.id), log);
-      run.set_access(ProbeHttpAccess(engine_, container.id, HttpPortOf(verb_, ports)));
+      // The log may be newer than `ports`.
+      const auto now_open = closed_port_ == 0 ? ports : ListeningPorts(proc_, container);
+      const bool is_closed =
+          closed_port_ != 0 && (!now_open.ok() || now_open->contains(closed_port_));
+      if (closed_port_ != 0 && !is_closed)
+        run.set_not_closed("it takes http.port from neither a variable nor opensearch.yml");
+      run.set_access(ProbeHttpAccess(engine_, container.id,
+                                     is_closed ? closed_port_ : HttpPortOf(verb_, now_open)));
       return run;
     } else if (now < until_) {
       return std::nullopt;

@@ -13,9 +13,15 @@ namespace drover::agent {
 
 class TrialWatch {
  public:
-  // `engine` and `verb` outlive this. The trial times out at `until`.
-  TrialWatch(Engine* engine, std::string proc, const v1::TrialStart& verb, SteadyTime until)
-      : engine_(engine), proc_(std::move(proc)), verb_(verb), until_(until) {}
+  // `engine` and `verb` outlive this. The trial times out at `until`. `closed_port` is 0 unless the
+  // node starts closed.
+  TrialWatch(Engine* engine, std::string proc, const v1::TrialStart& verb, SteadyTime until,
+             uint16_t closed_port = 0)
+      : engine_(engine),
+        proc_(std::move(proc)),
+        verb_(verb),
+        until_(until),
+        closed_port_(closed_port) {}
 
   // No value while the trial goes on.
   std::optional<v1::TrialRun> Check(const ContainerDetail& container, SteadyTime now);
@@ -25,6 +31,7 @@ class TrialWatch {
   const std::string proc_;
   const v1::TrialStart& verb_;
   const SteadyTime until_;
+  const uint16_t closed_port_;
   std::optional<SteadyTime> fatal_at_;
 };
 

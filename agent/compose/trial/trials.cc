@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "agent/compose/containers/closing.h"
 #include "agent/compose/containers/definition.h"
 #include "agent/compose/containers/dry_run_up.h"
 #include "agent/compose/containers/next_container.h"
@@ -17,6 +18,8 @@
 #include "agent/compose/project/service_hooks.h"
 #include "agent/compose/trial/trial_container.h"
 #include "agent/compose/trial/trial_watch.h"
+#include "agent/compose/tunnel/container_addresses.h"
+#include "agent/docker/create_request.h"
 #include "agent/docker/image_store.h"
 #include "common/base/log.h"
 #include "common/base/words.h"
@@ -28,6 +31,13 @@ namespace drover::agent {
 namespace {
 
 constexpr Millis kTrialPoll{250};
+
+// As on a macvlan network, where no port can be published either.
+bool LacksRoute(const ContainerDetail& container) {
+  const auto is_published = [](const ContainerPort& port) { return port.host_port != 0; };
+  return !AddressOf(container).empty() && RoutableAddresses(container, 0).empty() &&
+         std::ranges::none_of(container.ports, is_published);
+}
 
 }  // namespace
 
@@ -84,7 +94,7 @@ StatusOr<ContainerPreview> Trials::RunningDefinition(const Job& job, const Prepa
                             ConfigOf(parts_.catalog, job, prepared, service), prepared.files);
 }
 
-StatusOr<v1::TrialRun> Trials::Watch(const Job& job, const std::string& id) {
+StatusOr<v1::TrialRun> Trials::Watch(const Job& job, const std::string& id, uint16_t closed_port) {
   const v1::TrialStart& verb = job.order.verb().trial_start();
   SteadyTime until = std::chrono::steady_clock::now() + ToMillis(verb.timeout());
   // A query has no deadline, and the default one may be shorter than the timeout.
@@ -97,7 +107,7 @@ StatusOr<v1::TrialRun> Trials::Watch(const Job& job, const std::string& id) {
     run.add_log(ShowableLine(Message(started)));
     return run;
   }
-  TrialWatch watch(parts_.engine, parts_.proc, verb, until);
+  TrialWatch watch(parts_.engine, parts_.proc, verb, until, closed_port);
   for (;; std::this_thread::sleep_for(kTrialPoll)) {
     if (job.stop.canceled) return Aborted("The trial start was canceled");
     DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, parts_.engine->InspectContainer(id));
@@ -106,7 +116,8 @@ StatusOr<v1::TrialRun> Trials::Watch(const Job& job, const std::string& id) {
 }
 
 StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& definition,
-                                   const std::string& image_id, const TrialData& data) {
+                                   const std::string& image_id, const TrialData& data,
+                                   const std::optional<ContainerDetail>& to_close) {
   const v1::TrialStart& verb = job.order.verb().trial_start();
   const std::string& variable = verb.java_options_variable();
   const auto [java_options, limit] = MemoryOf(definition, variable);
@@ -120,7 +131,7 @@ StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& defin
     return run;
   }
   DROVER_ASSIGN_OR_RETURN(const TrialMemory memory, fitted);
-  const TrialContainer trial{
+  TrialContainer trial{
       .name = "drover-trial-" + crypto::Sha256Hex(parts_.state_dir).substr(0, 8),
       .service = verb.service(),
       .scratch = parts_.state_dir + "/trial",
@@ -132,9 +143,18 @@ StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& defin
                     .environment = {verb.environment().begin(), verb.environment().end()}}};
   std::vector<std::string> omitted;
   const auto start = [&]() -> StatusOr<v1::TrialRun> {
+    const uint16_t port = to_close ? ClosedPortOf(job.order.project(), verb.service()) : 0;
+    DROVER_ASSIGN_OR_RETURN(
+        const ReplacedFiles replaced,
+        CloseMountedSettings(parts_.engine, to_close, port, trial.scratch + "/closed"));
+    ContainerPreview edited = definition;
+    replaced.RemoveFrom(edited.mounts);
+    trial.isolation.mounts = replaced.mounts;
+    if (to_close) trial.isolation.environment[kHttpPortSetting] = std::to_string(port);
     DROVER_ASSIGN_OR_RETURN(const std::string id,
-                            CreateTrialContainer(parts_.engine, definition, trial, &omitted));
-    return Watch(job, id);
+                            CreateTrialContainer(parts_.engine, edited, trial, &omitted));
+    if (to_close) CloseOwnSettings(parts_.engine, id, port);
+    return Watch(job, id, port);
   };
   if (!is_clear_) DROVER_RETURN_IF_ERROR(Clear());
   is_clear_ = false;
@@ -184,7 +204,11 @@ StatusOr<v1::OperationEnd> Trials::Run(const Job& job, const Prepared& prepared)
   }
   v1::OperationEnd end = Succeeded();
   v1::TrialStartResult& result = *end.mutable_trial_start();
-  DROVER_ASSIGN_OR_RETURN(*result.mutable_next(), Try(job, next, image.id, data));
+  DROVER_ASSIGN_OR_RETURN(
+      *result.mutable_next(),
+      Try(job, next, image.id, data, verb.closed() ? std::optional(current) : std::nullopt));
+  if (verb.closed() && LacksRoute(current))
+    result.mutable_next()->set_not_closed("its agent has no route to it");
   if (HasHooks(prepared.files, verb.service(), "pre_start"))
     result.mutable_next()->add_omitted("its pre_start hooks");
   const bool failed = result.next().outcome() == v1::TRIAL_OUTCOME_EXITED ||

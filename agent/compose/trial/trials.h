@@ -43,9 +43,11 @@ class Trials {
                                                const ContainerDetail& current);
 
  private:
+  // With `to_close`, the service's present container, the node starts closed.
   StatusOr<v1::TrialRun> Try(const Job& job, const ContainerPreview& definition,
-                             const std::string& image_id, const TrialData& data);
-  StatusOr<v1::TrialRun> Watch(const Job& job, const std::string& id);
+                             const std::string& image_id, const TrialData& data,
+                             const std::optional<ContainerDetail>& to_close = std::nullopt);
+  StatusOr<v1::TrialRun> Watch(const Job& job, const std::string& id, uint16_t closed_port);
   Status Clear();
 
   const Parts parts_;

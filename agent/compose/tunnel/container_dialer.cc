@@ -173,9 +173,11 @@ StatusOr<ContainerConnection> ContainerDialer::Dial(const v1::OpenTunnel& reques
   const Target& target = found.first;
   const ContainerDetail& container = found.second;
   DROVER_RETURN_IF_ERROR(PolicyAllowsTunnel(*policy, port, target.working_dir, container.image));
-  const auto addresses = AddressesOf(container, target.rootless, port);
+  const uint16_t dialed = port == 0 ? container.closed_port : port;
+  if (dialed == 0) return Unavailable("Container " + container.name + " is open to its clients");
+  const auto addresses = AddressesOf(container, target.rootless, dialed);
   StatusOr<OpenFile> socket =
-      addresses.ok() ? ConnectToAny(*addresses, container.name, port) : addresses.status();
+      addresses.ok() ? ConnectToAny(*addresses, container.name, dialed) : addresses.status();
   if (socket.status().code() == StatusCode::kUnavailable) return socket.status();
   // If it stopped meanwhile, its address may have gone to another container, or have no route.
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail after, InspectRunning(request, target.id));

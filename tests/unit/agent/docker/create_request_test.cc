@@ -34,6 +34,29 @@ TEST(CreateRequestTest, AContainerIsCreatedAgainWithItsVolumesAndNetworks) {
   EXPECT_THAT(split->endpoints.at("back"), testing::HasSubstr("10.0.0.5"));
 }
 
+TEST(CreateRequestTest, AClosedNodeServesAnotherPortThatOnlyItsHostReaches) {
+  const std::string request = R"({
+    "Env": ["http.port=9201", "A=1"], "Labels": {"com.docker.compose.config-hash": "abc"},
+    "Healthcheck": {"Test": ["CMD", "curl", "localhost:9201"]},
+    "HostConfig": {"Binds": ["/srv/os.yml:/config/opensearch.yml:ro", "data:/data"]}})";
+  const ContainerMount edited{"bind", "", "/state/settings-0", "/config/opensearch.yml"};
+  nlohmann::json body = nlohmann::json::parse(ClosedRequest(request, 21000, {edited}).value_or(""));
+  EXPECT_THAT(body["Env"].get<std::vector<std::string>>(),
+              testing::UnorderedElementsAre("A=1", "http.port=21000"));
+  EXPECT_EQ(body["Labels"][kClosedLabel], "21000");
+  EXPECT_EQ(body["Labels"][kOpenPortLabel], "http.port=9201");
+  EXPECT_NE(body["Labels"]["com.docker.compose.config-hash"], "abc");
+  EXPECT_GT(body["Healthcheck"]["StartPeriod"], 0);
+  EXPECT_EQ(body["HostConfig"]["PortBindings"].dump(), R"({"21000/tcp":[{"HostIp":"127.0.0.1"}]})");
+  EXPECT_EQ(body["HostConfig"]["Binds"].dump(),
+            R"(["/state/settings-0:/config/opensearch.yml:z","data:/data"])");
+}
+
+TEST(CreateRequestTest, OnlyAContainerOfComposeIsClosed) {
+  const std::string request = R"({"Image":"os:1"})";
+  EXPECT_EQ(ClosedRequest(request, 21000, {}).value_or(""), request);
+}
+
 TEST(CreateRequestTest, AMovedContainerKeepsTheNameOfItsImageAndNoCopyOfItIsMarked) {
   ContainerDetail former;
   former.image = "os:1";

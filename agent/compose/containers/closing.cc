@@ -1,0 +1,86 @@
+#include "agent/compose/containers/closing.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "agent/compose/containers/container_variable.h"
+#include "agent/compose/containers/next_container.h"
+#include "agent/docker/create_request.h"
+
+#include "common/crypto/crypto.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr char kSettingsName[] = "/opensearch.yml";
+
+std::set<std::string> SettingsFilesOf(const ContainerDetail& container) {
+  std::set<std::string> paths;
+  for (const char* directory : {"/usr/share/opensearch/config", "/usr/share/wazuh-indexer/config",
+                                "/usr/share/wazuh-indexer"})
+    paths.insert(std::string(directory) + kSettingsName);
+  if (const std::string set = ContainerVariable(container, "OPENSEARCH_PATH_CONF"); !set.empty())
+    paths.insert(CleanPath(set + kSettingsName));
+  for (const ContainerMount& mount : container.mounts) {
+    if (mount.destination.ends_with(kSettingsName)) paths.insert(mount.destination);
+  }
+  return paths;
+}
+
+// No value if there is no valid file. The controller sees whether the node is closed without it.
+std::optional<InlineFile> ClosedSettings(Engine* engine, const std::string& container,
+                                         const std::string& path, uint16_t port) {
+  v1::StartRehearsal order;
+  order.add_inherited_environment("*");
+  (*order.mutable_settings()->mutable_values())[kHttpPortSetting] = std::to_string(port);
+  StatusOr<InlineFile> file = engine->ReadContainerFile(container, path);
+  std::optional<std::string> content =
+      file.ok() ? WithSettings(file->content, order) : std::nullopt;
+  if (!content) return std::nullopt;
+  file->content = *std::move(content);
+  return *std::move(file);
+}
+
+}  // namespace
+
+uint16_t ClosedPortOf(const std::string& project, const std::string& service) {
+  constexpr uint16_t kFirst = 20'000, kCount = 10'000;
+  const std::string digits = crypto::Sha256Hex(project + "/" + service).substr(0, 7);
+  return static_cast<uint16_t>(kFirst + (std::stoul(digits, nullptr, 16) % kCount));
+}
+
+StatusOr<ReplacedFiles> CloseMountedSettings(Engine* engine,
+                                             const std::optional<ContainerDetail>& before,
+                                             uint16_t port, const std::string& directory) {
+  ReplacedFiles replaced;
+  if (!before) return replaced;
+  for (const std::string& path : SettingsFilesOf(*before)) {
+    if (MountAt(before->mounts, path) == nullptr) continue;
+    if (const auto file = ClosedSettings(engine, before->id, path, port))
+      DROVER_RETURN_IF_ERROR(replaced.AddMount(*file, path, directory));
+  }
+  return replaced;
+}
+
+void CloseOwnSettings(Engine* engine, const std::string& id, uint16_t port) {
+  const StatusOr<ContainerDetail> container = engine->InspectContainer(id);
+  if (!container.ok()) return;
+  for (const std::string& path : SettingsFilesOf(*container)) {
+    if (MountAt(container->mounts, path) != nullptr) continue;
+    if (const auto file = ClosedSettings(engine, id, path, port))
+      engine->WriteContainerFile(id, *file).IgnoreError();
+  }
+}
+
+void DropDifferencesOfClosing(const ContainerDetail& container, v1::Service* service) {
+  if (container.closed_port == 0) return;
+  auto& all = *service->mutable_differences();
+  const auto is_explained = [](const v1::Difference& one) {
+    return one.kind() == v1::DIFFERENCE_KIND_MOUNT ? one.name().ends_with(kSettingsName)
+                                                   : one.kind() != v1::DIFFERENCE_KIND_IMAGE;
+  };
+  all.erase(std::remove_if(all.begin(), all.end(), is_explained), all.end());
+}
+
+}  // namespace drover::agent
