@@ -6,6 +6,6 @@ endforeach()
 
 drover_program(drover-controller portable
   SOURCES main.cc
-  DEPENDS drover_lifecycle drover_api drover_numbers drover_driver drover_fleet drover_store drover_opensearch drover_cluster_file
+  DEPENDS drover_lifecycle drover_api drover_kept_writes drover_numbers drover_driver drover_fleet drover_store drover_opensearch drover_cluster_file
           drover_config drover_rollout drover_rpc drover_crypto drover_base CURL::libcurl
           ${DROVER_GRPC_REFLECTION} ${DROVER_TCMALLOC})

@@ -38,6 +38,7 @@
 #include "controller/fleet/authority.h"
 #include "controller/fleet/gateway/gateway.h"
 #include "controller/fleet/operators.h"
+#include "controller/jobs/kept_writes/rollback_copier.h"
 #include "controller/lifecycle/commands.h"
 #include "controller/lifecycle/leader_watch.h"
 #include "controller/lifecycle/ports.h"
@@ -165,6 +166,7 @@ struct Controller {
   std::unique_ptr<fleet::Operators> operators;
   std::unique_ptr<fleet::Gateway> gateway;
   std::unique_ptr<driver::LiveCoordinator> coordinator;
+  std::unique_ptr<jobs::RollbackCopier> copier;
   std::unique_ptr<driver::LiveCampaigns> campaigns;
   std::unique_ptr<metrics::Numbers> numbers;
   std::unique_ptr<api::ControlServer> control;
@@ -303,6 +305,8 @@ Status Controller::Build() {
       driver::HostWork::Sources{store.get(), [parts] { return api::AllClusterSpecs(parts); },
                                 driver::AskAgentsForNeed(*gateway),
                                 std::bind_front(&api::CheckNoUnlistedNode, parts)});
+  copier = std::make_unique<jobs::RollbackCopier>(parts);
+  coordinator->SetCopier(copier.get());
   MakeControl(parts);
   DROVER_RETURN_IF_ERROR(coordinator->Recover());
   control->PutReindexesRight();
@@ -342,6 +346,7 @@ void Controller::Shutdown() {
   if (standby) standby->peers().TellAgents(nullptr);
   ports->SetServing(false);
   ports->StopAccepting();
+  copier->Stop();
   gateway->Shutdown();
   control->Shutdown();
   ports->Close(kDrainTime);

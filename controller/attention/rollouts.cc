@@ -194,9 +194,13 @@ void AddPendingUndo(const pb::Rollout& rollout, bool rests, Time now, Result* re
 }
 
 void AddStackProblems(const State& state, const pb::Rollout& rollout, Result* result) {
-  if (rollout.problems().empty()) return;
   std::vector<std::string> reasons;
-  for (const pb::StackProblem& problem : rollout.problems()) reasons.push_back(problem.text());
+  for (const pb::StackProblem& problem : rollout.problems()) {
+    // Those have an item of their own.
+    if (!problem.of_writes() || rollout.state() != pb::ROLLOUT_STATE_ROLLED_BACK)
+      reasons.push_back(problem.text());
+  }
+  if (reasons.empty()) return;
   const ItemText text = TextOf(rollout, " stack", "has left a problem", Joined(reasons, "; "));
   if (state.closed.contains(text.subject)) return;
   const Time since = ToTime(rollout.has_ended_at() ? rollout.ended_at() : rollout.wait().since());

@@ -62,7 +62,6 @@ View Session::MakeView(bool is_terminal) const {
   view.now = env_.clock->Now();
   view.verbose = options_.verbose;
   view.in_fleet = local_ == nullptr;
-  view.keeps_writes = keeps_writes_;
   if (local_ != nullptr) {
     view.rewrite = [this](const std::string& text) { return local_->hints.Rewrite(text); };
   } else if (env_.is_root && !env_.variable("SUDO_USER").empty()) {

@@ -88,7 +88,6 @@ class Session {
     std::optional<Millis> length = {};  // once they serve again
   };
   std::optional<MoveDowntime>& move_downtime() { return move_downtime_; }
-  bool& keeps_writes() { return keeps_writes_; }
   // In single-host mode: this command has stored a password.
   bool& has_logged_in() { return has_logged_in_; }
 
@@ -132,7 +131,7 @@ class Session {
   std::map<std::string, std::string> named_rollouts_;  // IDs, by cluster
   bool keeps_ids_ = false;
   std::optional<MoveDowntime> move_downtime_;
-  bool has_logged_in_ = false, keeps_writes_ = false;
+  bool has_logged_in_ = false;
   std::chrono::steady_clock::time_point watch_deadline_ =
       std::chrono::steady_clock::time_point::max();
 };

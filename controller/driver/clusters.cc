@@ -1,6 +1,8 @@
 #include "controller/driver/clusters.h"
 
+#include <algorithm>
 #include <utility>
+#include "controller/model/agent_endpoint.h"
 
 namespace drover::driver {
 
@@ -35,6 +37,8 @@ StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(
       spec.rules.connect_timeout = applied->rules.connect_timeout;
     }
   }
+  if (identity.may_be_closed)
+    std::ranges::move(rollout::ClosedEndpoints(spec), std::back_inserter(spec.endpoints));
   const std::lock_guard<std::mutex> lock(mutex_);
   Entry& entry = entries_[{spec.name, of_rollout}];
   if (entry.api != nullptr && entry.spec == spec && entry.identity == identity) return entry.api;

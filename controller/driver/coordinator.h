@@ -94,10 +94,10 @@ class Coordinator {
       const rollout::PlanRequest& /*wanted*/, const std::string& /*by*/) {
     return Unimplemented("this coordinator plans no rollback");
   }
-  // Plans the return to the state before a rollback that is paused or has ended.
+  // Plans the return to the state before the rollback `wanted.undoes`, which is paused or has
+  // ended.
   virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(
-      const std::string& /*rollback_id*/, const std::string& /*by*/,
-      const std::vector<rollout::Waiver>& /*waivers*/) {
+      const rollout::PlanRequest& /*wanted*/, const std::string& /*by*/) {
     return Unimplemented("this coordinator reverts no rollback");
   }
   // Pause, resume, abort, approve. FAILED_PRECONDITION where it makes no sense in this state, and

@@ -38,9 +38,10 @@ Status SetRollbackWaivers(const std::vector<rollout::Waiver>& waivers,
                           rollout::PlanRequest* request) {
   for (const rollout::Waiver& waiver : waivers) {
     if (waiver.check == "P31" || waiver.check == "P42" || waiver.check == "P44" ||
-        waiver.check == "P12" || waiver.check == "B10" || waiver.check == rollout::kTrialCheck)
+        waiver.check == "P12" || waiver.check == "B10" || waiver.check == "B13" ||
+        waiver.check == rollout::kTrialCheck)
       continue;
-    return InvalidArgument("a rollback can waive only P12, P31, P42, P44, B10 and T1, not " +
+    return InvalidArgument("a rollback can waive only P12, P31, P42, P44, B10, B13 and T1, not " +
                            waiver.check);
   }
   request->waivers = waivers;
@@ -169,6 +170,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   rollout::PlanRequest& request = choice.request;
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(wanted.waivers, &request));
   request.unattended = wanted.unattended;
+  request.discard_writes = wanted.discard_writes;
   request.takeover = wanted.takeover;
   DROVER_RETURN_IF_ERROR(CompleteTakeover(&request));
   request.from_files = request.from_files || spec.external_files;
@@ -196,8 +198,18 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
       rollout::Plan plan,
       rollout::MakeUndoPlan(PlanId(NewId()), request, undone, spec, world, history, newest));
   plan.created_by = by;
-  if (wanted.unattended)
-    plan.checks.insert(plan.checks.begin(), rollout::CheckNothingIsLost(plan, *plan.undo, world));
+  rollout::CopyPreview preview;
+  if (plan.undo->has_writes && copier_ != nullptr) {
+    preview = copier_->Preview(plan, world);
+    plan.checks.push_back(rollout::CheckCopy(plan, preview, world));
+  }
+  if (wanted.unattended) {
+    std::ranges::move(
+        rollout::ChangedPluginIndexes(plan.undo->expected.marks, world.contents.marks),
+        std::back_inserter(preview.not_kept));
+    plan.checks.insert(plan.checks.begin(),
+                       rollout::CheckNothingIsLost(plan, *plan.undo, world, preview.not_kept));
+  }
   rollout::AddUnattendedChecks(plan, world, &plan.checks);
   // As they were before the look, which takes its time: what goes on meanwhile makes it stale.
   if (!id.empty()) plan.undo->basis = rollout::BasisOf(*upgrades.Find(id), newest);
@@ -207,9 +219,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
 }
 
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
-    const std::string& rollback_id, const std::string& by,
-    const std::vector<rollout::Waiver>& waivers) {
-  DROVER_ASSIGN_OR_RETURN(const rollout::Rollout named, Get(rollback_id));
+    const rollout::PlanRequest& wanted, const std::string& by) {
+  DROVER_ASSIGN_OR_RETURN(const rollout::Rollout named, Get(wanted.undoes));
   const std::string& cluster = named.plan->spec.name;
   DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory upgrades, HistorySince(store_, named));
   const std::vector<rollout::Rollout>& newest = upgrades.rollouts();
@@ -218,7 +229,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout upgrade, Get(rollback->plan->undo->rollout));
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
   rollout::Plan plan = rollout::DraftRevert(PlanId(NewId()), *rollback, upgrade, spec);
-  DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &plan.request));
+  DROVER_RETURN_IF_ERROR(SetRollbackWaivers(wanted.waivers, &plan.request));
+  plan.request.discard_writes = wanted.discard_writes;
   ObserveOptions options = RollbackOptions(plan.request, plan.members);
   options.backup = plan.undo->copies;
   options.count = rollback->plan->undo->tier == 3;

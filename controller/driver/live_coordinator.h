@@ -42,6 +42,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   void SetFencedHandler(std::function<void(const fleet::Fenced&)> fenced);
   // Where operators' dismissals are kept; it outlives the coordinator. Before the first request.
   void SetDismissals(store::AttentionStore* dismissals) { dismissals_ = dismissals; }
+  // Before Recover. It outlives Stop.
+  void SetCopier(WriteCopier* copier) { effects_->SetCopier(copier_ = copier); }
   // Events of the fleet that are older than `age` are deleted from now on; without it none is.
   void KeepEvents(Millis age);
   // Ends the loop; rollouts go on when the controller starts again.
@@ -74,9 +76,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
                                      const std::string& by) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanRollback(const rollout::PlanRequest& wanted,
                                                               const std::string& by) override;
-  StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(
-      const std::string& rollback_id, const std::string& by,
-      const std::vector<rollout::Waiver>& waivers) override;
+  StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(const rollout::PlanRequest& wanted,
+                                                            const std::string& by) override;
   StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,
                                  const rollout::Asked& asked) override;
   StatusOr<rollout::Rollout> Get(const std::string& rollout_id) override;
@@ -144,6 +145,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
 
   store::RolloutStore& store_;
   store::AttentionStore* dismissals_ = nullptr;
+  WriteCopier* copier_ = nullptr;
   fleet::Agents& agents_;
   fleet::Leftovers& leftovers_;
   SpecFinder find_spec_;

@@ -299,8 +299,7 @@ struct LiveEffects::Performer {
       if (const auto& backup = plan->request.restored)
         return opensearch::AdaptRestoredRepositories(api, backup->is_copy);
       if (plan->undo->tier != 3) return opensearch::RestoreMetadata(api, order, "", "");
-      return opensearch::RestoreMetadata(api, order, plan->repository.name, plan->snapshot,
-                                         plan->undo->expected.marks);
+      return opensearch::RestoreMetadata(api, order, plan->repository.name, plan->snapshot);
     });
   }
   void CallForNames(
@@ -336,6 +335,14 @@ struct LiveEffects::Performer {
       return opensearch::RefillFromSnapshot(api, order);
     });
   }
+  void operator()(const rollout::CopyWrites& order) {
+    const auto report = [&self = self, id = job.rollout](rollout::EventBody body) {
+      if (!self.stopped_) self.report_(id, std::move(body));
+    };
+    if (self.copier_ != nullptr) return self.copier_->Copy(state, job.id, order.stage, report);
+    report(rollout::CopyEnded{.id = job.id, .error = "this controller cannot copy writes"});
+  }
+
   void operator()(const rollout::RetryFailedShards& retry) {
     Call([retry](opensearch::ClusterApi& api) {
       return retry.only_unassigned ? api.RetryUnassignedShards() : api.RetryFailedShards();

@@ -11,6 +11,7 @@
 #include "controller/driver/clusters.h"
 #include "controller/driver/effects.h"
 #include "controller/driver/world_observer.h"
+#include "controller/driver/write_copier.h"
 #include "controller/fleet/agents.h"
 #include "controller/rollout/event.h"
 
@@ -33,6 +34,9 @@ class LiveEffects final : public Effects {
   ~LiveEffects() override;
 
   void Perform(const rollout::Rollout& rollout, const rollout::Outstanding& action) override;
+
+  // It outlives every call of Perform. Without one, no write can be copied.
+  void SetCopier(WriteCopier* copier) { copier_ = copier; }
 
   // No action begins from here on, and nothing is reported any more. Does not wait.
   void Fence() { stopped_ = true; }
@@ -64,6 +68,7 @@ class LiveEffects final : public Effects {
   Executor& loop_;
   Clock& clock_;
   Report report_;
+  WriteCopier* copier_ = nullptr;
   std::atomic<bool> stopped_{false};
   // What rollouts ask, and what each member of their batches waits for: those can be hundreds, and
   // nobody's settings come back later for it.

@@ -64,6 +64,7 @@ void Fill(const rollout::UpService& verb, pb::Verb* out) {
   if (verb.kept != rollout::Kept{}) Fill(verb.kept, out->mutable_up_service()->mutable_kept());
   out->mutable_up_service()->set_or_former(verb.or_former);
   out->mutable_up_service()->set_backup(verb.backup);
+  out->mutable_up_service()->set_closed(verb.closed);
 }
 void Fill(const rollout::RunHook& verb, pb::Verb* out) {
   static_assert(static_cast<int>(rollout::HookPart::kAction) + 1 == pb::HOOK_PART_ACTION);
@@ -196,6 +197,7 @@ rollout::ContainerView ToView(const pb::Container& container, Millis clock_offse
                           static_cast<int>(port.container_port()), port.ephemeral()});
   }
   view.host_network = container.host_network();
+  view.closed = container.closed();
   if (container.has_run()) view.run = ToNodeRun(container.run());
   if (container.has_dashboards()) view.dashboards = ToDashboardsRun(container.dashboards());
   view.health_output = container.health_output();

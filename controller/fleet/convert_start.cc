@@ -34,7 +34,8 @@ rollout::TrialRun ToTrialRun(const agent::v1::TrialRun& run) {
               : std::nullopt,
           {run.omitted().begin(), run.omitted().end()},
           ToNodeAccess(run.access()),
-          ToPathFaults(run.path_faults())};
+          ToPathFaults(run.path_faults()),
+          run.not_closed()};
 }
 
 template <typename Request>
@@ -55,6 +56,7 @@ void Fill(const rollout::TrialStart& verb, agent::v1::Verb* out) {
   trial.set_lock_file(rollout::kNodeLockFile);
   trial.set_empty_data(verb.empty_data);
   trial.set_backup(verb.backup);
+  trial.set_closed(verb.closed);
   trial.set_port(rollout::kDefaultHttpPort);
   trial.set_ready_text(rollout::kNodeStartedText);
   (*trial.mutable_environment())[rollout::kInitialStateTimeout] = "0s";

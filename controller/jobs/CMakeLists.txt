@@ -54,10 +54,20 @@ drover_room(drover_jobs
 
 drover_room(drover_kept_writes
   SOURCES
+    kept_writes/closed_copy.cc
+    kept_writes/closed_index.cc
+    kept_writes/closed_plan.cc
+    kept_writes/closed_shard.cc
+    kept_writes/cluster_objects.cc
     kept_writes/copy_permissions.cc
+    kept_writes/deferred_indexes.cc
+    kept_writes/index_definition.cc
     kept_writes/keep_plan.cc
     kept_writes/keep_run.cc
+    kept_writes/merge.cc
+    kept_writes/retained_cluster.cc
     kept_writes/retained_node.cc
+    kept_writes/rollback_copier.cc
     kept_writes/shard_choice.cc
     kept_writes/shard_copy.cc
     kept_writes/shard_reader.cc

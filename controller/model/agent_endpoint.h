@@ -15,6 +15,8 @@
 namespace drover::rollout {
 
 inline constexpr int kDefaultHttpPort = 9200;
+// Stands for the port of a node that a rollback has started closed.
+inline constexpr int kClosedPort = 0;
 inline constexpr std::string_view kAgentSchemePrefix = "agent+";
 
 struct AgentEndpoint {
@@ -55,6 +57,21 @@ inline bool UsesAgents(const ClusterSpec& spec) {
 // Whether an endpoint of either kind uses TLS.
 inline bool IsTlsEndpoint(const std::string& url) {
   return url.starts_with("https:") || url.starts_with("agent+https:");
+}
+
+// One for each member. They need no more of the cluster file: whoever controls a node's host has
+// its key, so the certificate is not verified.
+inline std::vector<std::string> ClosedEndpoints(const ClusterSpec& spec) {
+  const char* scheme = std::ranges::any_of(spec.endpoints, IsTlsEndpoint) ? "https" : "http";
+  std::vector<std::string> urls;
+  for (const MemberSpec& one : spec.members)
+    urls.push_back(AgentEndpoint{scheme, one.host, one.project, one.service, kClosedPort}.Url());
+  return urls;
+}
+
+inline bool IsClosedEndpoint(const std::string& url) {
+  const std::optional<AgentEndpoint> endpoint = AgentEndpoint::Parse(url);
+  return endpoint && endpoint->port == kClosedPort;
 }
 
 // Whether Drover follows a node that has turned TLS on or off. It does if that needs no more trust

@@ -36,6 +36,7 @@ struct ClusterIdentity {
   std::set<std::string> nodes = {};
   // Whoever answers is accepted, because the rollout compares the IDs of its nodes itself.
   bool by_node_ids = false;
+  bool may_be_closed = false;  // so its ClosedEndpoints are asked too
   bool empty() const { return uuid.empty() && nodes.empty(); }
   bool operator==(const ClusterIdentity&) const = default;
 };

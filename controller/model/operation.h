@@ -72,6 +72,7 @@ struct UpService {
   std::string former = {};
   // The start fails if a container of another image has run since the backup of this name.
   std::string backup = {};
+  bool closed = false;  // see drover.agent.v1.UpService
   bool operator==(const UpService&) const = default;
 };
 // In the order of drover.agent.v1.CopyPurpose. The numbers are stored.
@@ -118,6 +119,7 @@ struct TrialStart {
   bool empty_data = false;
   std::string backup = {};
   Millis timeout{};
+  bool closed = false;
   bool operator==(const TrialStart&) const = default;
 };
 // What a node must not have done since its backup. Each includes those before it. The numbers are
@@ -204,6 +206,7 @@ struct TrialRun {
   std::vector<std::string> omitted = {};
   NodeAccess access = {};
   std::vector<PathFault> path_faults = {};
+  std::string not_closed = {};
   bool operator==(const TrialRun&) const = default;
 };
 
@@ -285,6 +288,7 @@ struct ContainerView {
   std::optional<health::NodeRun> run = std::nullopt;               // if it looks like a node
   std::string health_output = {};                                  // of a health check that fails
   std::optional<health::DashboardsRun> dashboards = std::nullopt;  // if it looks like Dashboards
+  bool closed = false;  // a rollback has started it so that clients cannot reach it
 };
 
 // "HOST/PROJECT/SERVICE" → its container as last reported, or no value if it has none. A service is

@@ -257,20 +257,6 @@ class ClusterApi {
                                                                  const std::string& /*snapshot*/) {
     return std::vector<std::string>();
   }
-  // These four keep what clients write to an emptied cluster; see saved_writes.h.
-  virtual Status SaveWrites(const std::string& /*snapshot*/,
-                            const std::vector<std::string>& /*indexes*/) {
-    return Unimplemented("this client cannot save documents");
-  }
-  virtual StatusOr<std::vector<std::string>> IndexesForTemplates(
-      const std::vector<std::string>& /*indexes*/) {
-    return std::vector<std::string>();
-  }
-  virtual Status AwaitHeldWrites() { return OkStatus(); }
-  virtual StatusOr<std::vector<std::string>> WriteSavedWrites(
-      const std::string& /*snapshot*/, const rollout::WriteMarks& /*marks*/) {
-    return std::vector<std::string>();
-  }
   // Those of the snapshot's indexes that the security plugin lets only the admin certificate
   // restore (plugins.security.system_indices, and what plugins have registered). The cluster does
   // not tell its list, so the user's right to each is tried, which restores nothing. Empty where

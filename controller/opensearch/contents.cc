@@ -102,7 +102,6 @@ rollout::ClusterContents ReadContents(RestClient& client, bool count) {
   rollout::ClusterContents contents;
   ReadMetadata(client, &contents);
   contents.marks = ReadWriteMarks(client, Checkpoint::kGlobal).value_or(rollout::WriteMarks());
-  NoteRestoredShards(client, &contents.marks);
   if (count) contents.documents = CountAfterRefresh(client);
   const auto registered = AskJson(client, {.path = "/_snapshot"});
   contents.repositories_error = registered.ok() ? "" : Message(registered.status());

@@ -27,7 +27,6 @@
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/opensearch/snapshots/repositories.h"
 #include "controller/opensearch/snapshots/restore_calls.h"
-#include "controller/opensearch/snapshots/saved_writes.h"
 #include "controller/opensearch/snapshots/searchable_snapshots.h"
 #include "controller/opensearch/snapshots/snapshot_calls.h"
 #include "controller/opensearch/snapshots/write_aliases.h"
@@ -331,18 +330,6 @@ class RestClusterApi final : public ClusterApi {
   }
   StatusOr<std::vector<std::string>> RolledOverStreams(const rollout::SnapshotView& of) override {
     return opensearch::RolledOverStreams(client_, of);
-  }
-  Status SaveWrites(const std::string& snapshot, const std::vector<std::string>& indexes) override {
-    return opensearch::SaveWrites(client_, snapshot, indexes);
-  }
-  StatusOr<std::vector<std::string>> IndexesForTemplates(
-      const std::vector<std::string>& indexes) override {
-    return opensearch::IndexesForTemplates(client_, indexes);
-  }
-  Status AwaitHeldWrites() override { return opensearch::AwaitHeldWrites(client_); }
-  StatusOr<std::vector<std::string>> WriteSavedWrites(const std::string& snapshot,
-                                                      const rollout::WriteMarks& marks) override {
-    return opensearch::WriteSavedWrites(client_, snapshot, marks);
   }
   StatusOr<std::vector<std::string>> RemovePlaceholders() override {
     return opensearch::RemovePlaceholders(client_);

@@ -22,10 +22,6 @@ using ShardOfIndex = std::pair<std::string, size_t>;
 StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint checkpoint,
                                              std::set<ShardOfIndex>* started = nullptr);
 
-// Sets ShardMark::is_first_term and its bounds where the cluster confirms that. `marks` were read
-// before, with the global checkpoint.
-void NoteRestoredShards(RestClient& client, rollout::WriteMarks* marks);
-
 // ShardMark::history of one primary.
 StatusOr<std::string> ReadHistory(RestClient& client, const ShardOfIndex& shard);
 

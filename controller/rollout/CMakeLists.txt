@@ -127,6 +127,8 @@ drover_room(drover_rollout
     repair/diagnosis.cc
     repair/repair_plan.cc
     repair/repair_steps.cc repair/restored_backup.cc repair/serving_advice.cc
+    rollback/closed_start.cc
+    rollback/planned_copy.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
     rollback/planned_loss.cc
@@ -140,6 +142,7 @@ drover_room(drover_rollout
     rollback/undo_refusal.cc
     rollback/undo_validation.cc
     rollback/undoing.cc
+    rollback/undone.cc
     rollback/unkept_history.cc
     rollback/unmoved_data.cc
     phases/rolling.cc

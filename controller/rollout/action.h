@@ -88,7 +88,7 @@ struct DeleteSnapshot {  // → CallEnded, with a sentence in `names` where some
   bool operator==(const DeleteSnapshot&) const = default;
 };
 struct PutSettings {    // → CallEnded
-  Settings persistent;  // also those of a write hold, which are transient
+  Settings persistent;  // also those of the write hold of 0.1.0, which are transient
   bool operator==(const PutSettings&) const = default;
 };
 // Takes away the settings that a newer version has archived: while there is one, every change of
@@ -114,6 +114,19 @@ struct RestoreMetadata {  // → CallEnded, with a sentence in `names` for each 
   std::vector<std::string> closed_indices;
   bool operator==(const RestoreMetadata&) const = default;
 };
+// The numbers are stored.
+enum class CopyStage {  // NOLINT(performance-enum-size)
+  kPrepare,             // only starts the temporary nodes, and has no result
+  kClosed,
+  kOpen
+};
+
+// Copies a rollback's retained writes. It ends by itself once the rollout pauses.
+struct CopyWrites {  // → CopyProgressed…, CopyEnded
+  CopyStage stage = CopyStage::kClosed;
+  bool operator==(const CopyWrites&) const = default;
+};
+
 // Has the cluster try again the shards that it has given up (five failed tries each).
 struct RetryFailedShards {  // → CallEnded
   // False: running recoveries start over. True: they continue, and replicas stop waiting for a node
@@ -172,7 +185,7 @@ using Action = std::variant<ObserveWorld, StartOperation, CancelOperation, TakeS
                             DeleteSnapshot, PutSettings, ClearArchived, Flush, RetryFailedShards,
                             AddVotingExclusion, ClearVotingExclusions, StopPolicies, StartPolicies,
                             AwaitHealth, ReadNodes, ReadContainer, ReadLog, SetTimer,
-                            RegisterRepository, RestoreSnapshot, RestoreMetadata>;
+                            RegisterRepository, RestoreSnapshot, RestoreMetadata, CopyWrites>;
 
 }  // namespace drover::rollout
 

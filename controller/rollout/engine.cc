@@ -45,6 +45,7 @@ bool StartsOldImage(const Verb& verb, const PlannedMember& node) {
 }
 
 bool IsAwaited(const Action& action) {
+  if (action == Action(CopyWrites{CopyStage::kPrepare})) return false;
   const auto* start = std::get_if<StartOperation>(&action);
   return start == nullptr ? !std::holds_alternative<CancelOperation>(action)
                           : !std::holds_alternative<ReleaseBackup>(start->order.verb);

@@ -242,7 +242,7 @@ void PassUpgraded(Engine& e, const std::vector<int>& group);
 GateVerdict AgentsAreThere(const Engine& e, const std::vector<int>& stopping);
 
 // fresh_cluster.cc: true while there is something to ask of a cluster that began empty.
-bool AdvanceFreshCluster(Engine& e, bool has_just_held = false);
+bool AdvanceFreshCluster(Engine& e);
 void OnFreshClusterCall(Engine& e, const Action& action);
 void OnFreshClusterHealth(Engine& e, const HealthSeen& seen);
 // True where the look was for what comes back there.

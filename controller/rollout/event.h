@@ -112,6 +112,19 @@ struct LogSeen {
   ActionId id;
   std::vector<std::string> lines;
 };
+struct CopyProgressed {
+  ActionId id;
+  uint64_t done = 0, total = 0;  // documents
+};
+
+struct CopyEnded {
+  ActionId id;
+  CopyResult copy = {};
+  std::string error = {};  // why it has broken off
+  bool may_pass = false;   // that error
+  bool is_open = false;    // the cluster that should be closed
+};
+
 struct TimerFired {
   ActionId id;
 };
@@ -137,7 +150,7 @@ struct WritesUpdated {
 using EventBody =
     std::variant<Asked, AgentConnected, AgentLost, OperationProgressed, OperationEnded, Observed,
                  SnapshotSeen, CallEnded, HealthSeen, NodesSeen, ContainerSeen, LogSeen, TimerFired,
-                 Recovered, ContainersReported, WritesUpdated>;
+                 Recovered, ContainersReported, WritesUpdated, CopyProgressed, CopyEnded>;
 
 struct Event {
   Time at{};

@@ -20,13 +20,7 @@ bool HasFormed(const EndpointView& endpoint) {
          endpoint.cluster_uuid != kNoClusterUuid;
 }
 
-}  // namespace
-
-std::string UuidAtStart(const Plan& plan) {
-  return plan.undo && !plan.undo->start_uuid.empty() ? plan.undo->start_uuid : plan.ClusterUuid();
-}
-
-ClusterIdentity IdentityOf(const Rollout& rollout) {
+ClusterIdentity ClusterOfRollout(const Rollout& rollout) {
   const Plan& plan = *rollout.plan;
   if (plan.OfService()) return {};
   if (plan.request.repair) return {.uuid = plan.ClusterUuid(), .by_node_ids = true};
@@ -39,6 +33,18 @@ ClusterIdentity IdentityOf(const Rollout& rollout) {
   for (size_t i = 0; identity.uuid.empty() && i < rollout.members.size(); ++i) {
     identity.nodes.merge(NodeNamesOf(rollout, i));
   }
+  return identity;
+}
+
+}  // namespace
+
+std::string UuidAtStart(const Plan& plan) {
+  return plan.undo && !plan.undo->start_uuid.empty() ? plan.undo->start_uuid : plan.ClusterUuid();
+}
+
+ClusterIdentity IdentityOf(const Rollout& rollout) {
+  ClusterIdentity identity = ClusterOfRollout(rollout);
+  identity.may_be_closed = std::ranges::any_of(rollout.members, &MemberState::closed);
   return identity;
 }
 

@@ -155,6 +155,7 @@ struct MemberState {
   ReturnBackup return_backup;
   NodeWatch watch;
   Security new_security = Security::kUnknown;  // set if its next container turns that on or off
+  bool closed = false;  // a closed start was ordered, and no open container was seen since
   bool operator==(const MemberState&) const = default;
 
   bool NewImageRan() const { return node.NewImageRan(); }
@@ -197,7 +198,8 @@ struct RollingState {
 // ROLLING, in a tier 3 rollback: filling the new cluster from the snapshot.
 struct RefillState {
   bool repository_registered = false;
-  int restored_groups = 0;  // groups of indexes that were requested
+  int restored_groups = 0;        // groups of indexes that were requested
+  bool awaits_primaries = false;  // of the last of those
 };
 
 struct FinishingState {

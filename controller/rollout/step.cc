@@ -20,6 +20,7 @@
 #include "controller/rollout/phases/starting.h"
 #include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/returning/saving.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
@@ -171,6 +172,8 @@ struct Dispatch {
                           std::holds_alternative<UpService>(start->order.verb);
     if (operates && event.end.state == OperationState::kSucceeded) {
       e.member(o->member).operated_at = event.end.ended_at;
+      const auto* up = std::get_if<UpService>(&start->order.verb);
+      if (up != nullptr && up->former.empty()) e.member(o->member).closed = up->closed;
     }
     if (IsPartOfReturn(e.member(o->member), start->order.verb)) {
       OnReturnOperationEnded(e, o->member, start->order.verb, event.end);
@@ -241,7 +244,8 @@ struct Dispatch {
         return OnPrefetchingObserved(e, event.world);
       case Phase::kRolling:
         if (o->member >= 0) return OnMemberObserved(e, o->member, event.world);
-        if (OnFreshClusterObserved(e, event.world)) return;
+        if (OnFreshClusterObserved(e, event.world) || OnObservedBeforeOpening(e, event.world))
+          return;
         return OnRollingObserved(e, std::get<ObserveWorld>(o->action), event);
       case Phase::kFinishing:
         return e.steps().on_final_observation(e, event);
@@ -330,6 +334,10 @@ struct Dispatch {
   }
 
   void operator()(const WritesUpdated& /*only_after_the_end*/) {}
+
+  void operator()(const CopyProgressed& event) { OnCopyProgressed(e, event); }
+
+  void operator()(const CopyEnded& event) { OnCopyEnded(e, event); }
 
   void operator()(const TimerFired& event) { e.Take(event.id); }
 

@@ -52,6 +52,7 @@ enum class WaitKind {
   kUndrain,
   kNodeAnswers,
   kStaysHealthy,
+  kCopy,
 };
 
 // The subject of kServing while a container serves, and only has to keep that up.

@@ -65,6 +65,9 @@ struct ActionWords {
   Words operator()(const RestoreMetadata&) const {
     return {"repositories to be registered and indexes to be closed", {WaitKind::kCluster}, {}};
   }
+  Words operator()(const CopyWrites&) const {
+    return {"the copy of the writes", {WaitKind::kCopy}, {}};
+  }
   Words operator()(const AwaitHealth& await) const {
     return {"the cluster's health", {WaitKind::kCluster}, e.now() + await.timeout};
   }

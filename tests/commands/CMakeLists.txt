@@ -1,5 +1,5 @@
 # The real CLI and controller on the simulator's hosts and clusters. See README.md.
-add_library(drover_installation OBJECT installation.cc site.cc site_cluster.cc site_hosts.cc virtual_time.cc)
+add_library(drover_installation OBJECT installation.cc site.cc site_cluster.cc site_copier.cc site_hosts.cc virtual_time.cc)
 target_link_libraries(drover_installation PUBLIC drover_cli drover_api drover_cluster_file drover_simulated_world
                       PRIVATE drover_options)
 

@@ -124,7 +124,8 @@ class Generator {
   void RollBack() {
     const std::string command =
         "drover rollback shop" +
-        Maybe(sequence_.nodes == 1 ? 50 : 15, " --tier " + OneOf({"1", "2", "3", "3"}));
+        Maybe(sequence_.nodes == 1 ? 50 : 15, " --tier " + OneOf({"1", "2", "3", "3"})) +
+        Maybe(20, " --discard-writes");
     random_.Chance(12) ? Add(command + " --plan") : AddRollout(command + " --yes", 45);
   }
 
@@ -184,7 +185,11 @@ class Generator {
          {4, [this] { AddRollout("drover rollout resume shop --watch", 15); }},
          {1, [this] { Add("drover rollout resume shop --watch --skip " + Node()); }},
          {3, type("drover rollout abort shop --watch")},
-         {4, [this] { AddRollout("drover rollout revert shop --yes", 20); }},
+         {4,
+          [this] {
+            AddRollout("drover rollout revert shop" + Maybe(60, " --discard-writes") + " --yes",
+                       20);
+          }},
          {3, type("drover rollout close shop --yes")},
          {2, [this] { AddRollout("backup", 20); }},
          {10, [this] { Add("write " + Number(9)); }},

@@ -20,6 +20,7 @@
 #include "tests/commands/no_certificates.h"
 #include "tests/commands/screen.h"
 #include "tests/commands/site_cluster.h"
+#include "tests/commands/site_copier.h"
 
 namespace drover::commands {
 namespace {
@@ -76,7 +77,8 @@ class WatchCounter final : public grpc::experimental::ServerInterceptorFactoryIn
 
 // As controller/main.cc puts it together.
 struct Installation::Controller {
-  explicit Controller(Installation& self) : hosts(self.hosts_), admin(self.hosts_) {
+  explicit Controller(Installation& self)
+      : hosts(self.hosts_), admin(self.hosts_), copier(self.fleet_, self.hosts_, *self.store_) {
     VirtualTime::Get().SetRunning(true);
     jobs::Parts parts;
     parts.agents = &hosts;
@@ -103,6 +105,7 @@ struct Installation::Controller {
     coordinator = std::make_unique<driver::LiveCoordinator>(*self.store_, hosts, hosts,
                                                             parts.cluster_api, find, *parts.clock);
     coordinator->SetDismissals(self.store_.get());
+    coordinator->SetCopier(&copier);
     parts.coordinator = coordinator.get();
     coordinator->SubscribeRecords([&self](const store::StoredRecord& stored) {
       const auto lock = VirtualTime::Get().Lock();
@@ -122,6 +125,7 @@ struct Installation::Controller {
   }
   ~Controller() {
     hosts.SetListener(nullptr);
+    copier.Stop();
     coordinator->OnFenced({});  // as if it were killed: it handles no further result
     VirtualTime::Get().SetRunning(false);
     control->Shutdown();
@@ -145,6 +149,7 @@ struct Installation::Controller {
 
   SiteHosts& hosts;
   NoCertificates admin;
+  SiteCopier copier;
   std::map<std::string, rollout::ClusterSpec> specs;
   std::unique_ptr<driver::LiveCoordinator> coordinator;
   std::unique_ptr<driver::LiveCampaigns> campaigns;

@@ -55,7 +55,15 @@ void Oracle::OnWritten(Document document) {
   if (drover_.IsOpen(lossy_rollout_)) given_up_.insert(document);
 }
 
-void Oracle::OnWrittenToNewCluster(Document document) { acknowledged_[document] = Now(); }
+void Oracle::OnRaced(Document document) {
+  OnWritten(document);
+  if (site_.cluster.Health().status == "red") return;
+  has_raced_ = true;
+  const std::set<Document> present = PresentDocuments();
+  for (const auto& [earlier, at] : acknowledged_) {
+    if (at < started_at_ && !present.contains(earlier)) unseen_.insert(earlier);
+  }
+}
 
 void Oracle::OnDeleted(const std::vector<Document>& documents) {
   given_up_.insert(documents.begin(), documents.end());
@@ -123,6 +131,8 @@ void Oracle::BeforeCommand() {
   was_working_ = drover_.IsWorking();
   started_at_ = Now();
   missing_before_ = MissingDocuments();
+  unseen_.clear();
+  has_raced_ = false;
   nodes_before_.clear();
   for (const SimHost& host : site_.hosts)
     nodes_before_.push_back({host.file_image(), host.Facts().version, host.changes().starts});
@@ -158,6 +168,13 @@ void Oracle::OnStarted(const std::string& rollout, const std::string& command,
   goals_[rollout] = {OptionOf(command, "--to"), OptionOf(command, "--image")};
   if (IsRefusal(result.exit)) return;
   AcceptLoss(rollout, result.output);
+  // Of a plan that upgrades while writes are only in the retained data.
+  if (absl::StrContains(result.output, "can no longer be kept")) {
+    const std::set<Document> present = PresentDocuments();
+    for (const auto& [document, at] : acknowledged_) {
+      if (!present.contains(document)) given_up_.insert(document);
+    }
+  }
   if (absl::StrContains(result.output, "Roll back shop") && !rolled_back_at_)
     rolled_back_at_ = started_at_;
 }
@@ -244,9 +261,15 @@ bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
     goal.version = ending->version;
   } else if (rule == Rule::kRollback) {
     goal = {ending->version};
+    if (has_raced_ && result.exit == 0 && missing_before_ == 0 && !was_working_) {
+      Judge(Rule::kOutdated, std::ranges::includes(given_up_, unseen_),
+            "a client has reached the cluster before its writes");
+    }
   }
   if (rule == Rule::kUpgrade || rule == Rule::kRevert) rolled_back_at_.reset();
   CheckImages(rule, goal, output);
+  if (result.exit == kProblems && absl::StrContains(output, "The retained data has the rest"))
+    return true;
   // A restart does not bring back what was missing before it.
   Judge(Rule::kLoss, MissingDocuments() <= (goal.version.empty() ? missing_before_ : 0),
         std::to_string(MissingDocuments()) + " documents are missing after a success");

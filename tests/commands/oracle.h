@@ -29,8 +29,8 @@ class Oracle {
   [[nodiscard]] const RuleCounts& applied() const { return applied_; }
 
   void OnWritten(Document document);
-  // The rollback that has emptied the cluster must keep it.
-  void OnWrittenToNewCluster(Document document);
+  // During a rollback. That client also reads.
+  void OnRaced(Document document);
   void OnDeleted(const std::vector<Document>& documents);
   void BeforeCommand();
   // Returns whether the command has reported a success.
@@ -83,6 +83,8 @@ class Oracle {
   std::vector<NodeBefore> nodes_before_;  // like the hosts
   Time started_at_;
   bool was_working_ = false;
+  std::set<Document> unseen_;  // of before the command, which a client has missed during it
+  bool has_raced_ = false;
   std::map<std::string, std::vector<Document>> present_before_;  // by index
 };
 

@@ -167,6 +167,10 @@ bool ShowsBlock(const std::string& output) { return absl::StrContains(output, "\
 
 std::optional<AnnouncedLoss> ReadLoss(const std::string& output) {
   std::string row = TextAfter(output, "\n  Data       ").value_or("no loss");
+  if (row.starts_with("keeps") || absl::StrContains(row, ", and keeps what")) {
+    if (!absl::StrContains(row, "; loses ")) return std::nullopt;
+    row = row.substr(row.find("; loses "));
+  }
   if (row.starts_with("no loss")) return std::nullopt;
   row = row.substr(0, row.find("; a revert returns"));
   AnnouncedLoss loss;

@@ -126,6 +126,12 @@ const Result& Owner::Type(const std::string& command, const std::function<bool()
   }
   if (oracle.MissingDocuments() > 0 && site.cluster.HasManager() && !drover.IsWorking())
     Run("drover status", nullptr);
+  const auto is_closed = [](const SimHost& host) { return host.closed() && host.running(); };
+  if (std::ranges::any_of(site.hosts, is_closed) && !drover.IsWorking()) {
+    oracle.Judge(Rule::kClosed,
+                 absl::StrContains(drover.Drover(" status", nullptr).output, "closed to clients"),
+                 "a node is closed, and status does not say so");
+  }
   is_refused_advice_ = false;
   CompareAdvice();
   if (StartsWithAny(command, {"drover status"}) ||

@@ -170,13 +170,18 @@ class Player {
     } else if (line == "delete snapshots") {
       for (const rollout::SnapshotView& one : site_.cluster.Snapshots())
         site_.cluster.DeleteSnapshot(one.repository, one.name, /*with_repository=*/false);
-    } else if (line == "record marks") {
-      site_.has_marks = true;
+    } else if (line == "omit marks") {
+      site_.has_marks = false;
+    } else if (line == "damage retained data") {
+      site_.is_retained_damaged = true;
     } else if (line == "lock repository" || line == "unlock repository") {
       site_.is_repository_readable = verb == "unlock";
     } else if (verb == "race" && words.size() == 2) {
       site_.busy_index = words[1];
-      site_.on_shipped = [this](simulation::Document id) { oracle_.OnWrittenToNewCluster(id); };
+      site_.on_shipped = [this](simulation::Document id) { oracle_.OnRaced(id); };
+      site_.on_operation = [this](const auto&...) {
+        if (owner_.last_command.starts_with("drover rollback")) site_.Ship();
+      };
     } else if (verb == "wait") {
       if (words.size() > 1) owner_.drover.Pass(std::chrono::seconds(Number(words, 1)));
       owner_.drover.PassWhileWorking(10min);

@@ -22,6 +22,8 @@ enum class Rule : uint8_t {
   kServing,
   kLoss,
   kLossCount,
+  kOutdated,
+  kClosed,
   kRefusal,
   kStatus,
   kPrinted,
@@ -35,10 +37,10 @@ enum class Rule : uint8_t {
 };
 
 inline constexpr std::array kRuleNames = {
-    "upgrade",  "rollback",      "abort",   "revert",      "restart", "backup",
-    "repair",   "nothing to do", "block",   "serving",     "loss",    "loss count",
-    "refusal",  "status",        "printed", "same advice", "advice",  "watching",
-    "dead end", "repeat",        "goal",    "script"};
+    "upgrade",  "rollback",      "abort",    "revert",  "restart", "backup",
+    "repair",   "nothing to do", "block",    "serving", "loss",    "loss count",
+    "outdated", "closed",        "refusal",  "status",  "printed", "same advice",
+    "advice",   "watching",      "dead end", "repeat",  "goal",    "script"};
 static_assert(kRuleNames.size() == static_cast<size_t>(Rule::kScript) + 1);
 
 inline std::string Name(Rule rule) { return kRuleNames.at(static_cast<size_t>(rule)); }

@@ -47,7 +47,7 @@ bool Site::RefusesWrites() const {
 }
 
 bool Site::Serves(const SimHost& host) const {
-  return cluster.HasManager() && cluster.HasNode(host.node());
+  return cluster.HasManager() && cluster.HasNode(host.node()) && !host.closed();
 }
 
 std::optional<Document> Site::Write(const std::string& index) {

@@ -40,7 +40,7 @@ class Site {
   // Backups are hard links: an index takes space once, however many copies have it.
   [[nodiscard]] int DiskUse(const SimHost& host, bool with_backups = true) const;
   [[nodiscard]] bool RefusesWrites() const;
-  // Whether the node runs and is in the cluster, and the cluster has a cluster manager.
+  // Whether the node runs open and is in the cluster, and the cluster has a cluster manager.
   [[nodiscard]] bool Serves(const SimHost& host) const;
   std::optional<Document> Write(const std::string& index);
   // One write of the client of `busy_index`, which sends a refused one again later.
@@ -58,8 +58,9 @@ class Site {
   bool can_return = true;
   std::set<std::string> older_agents;  // their hosts
   bool is_repository_readable = true;
-  bool has_marks = false;  // rollbacks then offer a copy of the writes, which this world cannot run
-  std::string busy_index;  // a client writes to it before each step that fills a new cluster
+  bool has_marks = true;  // no rollback can keep a write without them
+  bool is_retained_damaged = false;
+  std::string busy_index;  // a client writes to it at each step of a rollback
   std::function<void(Document)> on_shipped;
   // By host, the start time of a container that was removed. The next start is of a new one.
   std::map<std::string, Time> removed_containers;

@@ -1,6 +1,7 @@
 #include "tests/commands/site_cluster.h"
 
 #include <algorithm>
+#include "controller/model/agent_endpoint.h"
 
 namespace drover::commands {
 namespace {
@@ -47,17 +48,22 @@ class SiteCluster final : public opensearch::ClusterApi {
 
   void Bind(const rollout::ClusterIdentity& identity) override {
     if (!identity.by_node_ids) uuid_ = identity.uuid;
+    may_be_closed_ = identity.may_be_closed;
   }
 
   std::vector<rollout::EndpointView> Identify() override {
     const auto lock = VirtualTime::Get().Lock();
     std::vector<rollout::EndpointView> all;
-    for (const SimHost& host : site_.hosts) {
+    const auto ask = [&](const SimHost& host, const std::string& url) {
       rollout::EndpointView& view = all.emplace_back();
-      if (cluster_.HasNode(host.node())) view = {"", host.node(), site_.name, cluster_.uuid(), ""};
+      if (cluster_.HasNode(host.node()) && host.closed() == rollout::IsClosedEndpoint(url))
+        view = {"", host.node(), site_.name, cluster_.uuid(), ""};
       if (view.node_name.empty()) view.error = "connection refused";
-      view.url = EndpointOf(host);
-    }
+      view.url = url;
+    };
+    for (const SimHost& host : site_.hosts) ask(host, EndpointOf(host));
+    const Names closed = may_be_closed_ ? ClosedEndpoints(site_.spec) : Names();
+    for (size_t i = 0; i < closed.size(); ++i) ask(site_.hosts[i], closed[i]);
     return all;
   }
 
@@ -146,10 +152,9 @@ class SiteCluster final : public opensearch::ClusterApi {
     const auto lock = VirtualTime::Get().Lock();
     rollout::ClusterContents contents{.metadata = {}, .repositories_error = ""};
     contents.repositories = ListRepositories().value_or(contents.repositories);
-    contents.marks.is_read = site_.has_marks;
+    if (site_.has_marks) contents.marks = cluster_.Marks();
     for (const auto& [index, all] : cluster_.Documents()) {
       if (count) contents.documents[index] = all.size();
-      if (site_.has_marks) contents.marks.indexes[index].shards = {{all.size(), 1, "history"}};
     }
     return contents;
   }
@@ -166,8 +171,6 @@ class SiteCluster final : public opensearch::ClusterApi {
   Status PutSettings(const opensearch::SettingChanges& persistent,
                      const opensearch::SettingChanges& transient) override {
     return Change([&] {
-      // The client's first write comes just before the hold.
-      if (!transient.empty() && cluster_.Indexes().empty()) site_.Ship();
       cluster_.Put(persistent);
       cluster_.Put(transient);
     });
@@ -303,19 +306,6 @@ class SiteCluster final : public opensearch::ClusterApi {
       return OkStatus();
     });
   }
-  Status SaveWrites(const std::string& snapshot, const Names& indexes) override {
-    return Change([&] {
-      for (const std::string& index : indexes)
-        cluster_.SaveWrites(index, rollout::SavedWritesIndex(snapshot));
-    });
-  }
-  StatusOr<Names> WriteSavedWrites(const std::string& snapshot,
-                                   const rollout::WriteMarks& /*marks*/) override {
-    return Call([&]() -> StatusOr<Names> {
-      if (cluster_.WriteSavedWrites(rollout::SavedWritesIndex(snapshot))) return Names();
-      return Unavailable("unavailable_shards_exception");
-    });
-  }
   StatusOr<opensearch::RestoreProgress> LookAtRestore(const Names& /*indexes*/) override {
     return NotModeled();
   }
@@ -328,7 +318,8 @@ class SiteCluster final : public opensearch::ClusterApi {
   template <typename Request>
   std::invoke_result_t<Request> Call(const Request& request) {
     const auto lock = VirtualTime::Get().Lock();
-    if (cluster_.Health().nodes == 0) return Unavailable("connection refused");
+    if (cluster_.Health().nodes == 0 || (!may_be_closed_ && !cluster_.IsOpen()))
+      return Unavailable("connection refused");
     if (!cluster_.HasManager()) return Unavailable("cluster_manager_not_discovered_exception");
     if (!uuid_.empty() && uuid_ != cluster_.uuid()) return Unavailable("another cluster answers");
     return request();
@@ -343,6 +334,7 @@ class SiteCluster final : public opensearch::ClusterApi {
   Site& site_;
   SimCluster& cluster_;
   std::string uuid_;  // empty: any
+  bool may_be_closed_ = false;
 };
 
 }  // namespace

@@ -34,15 +34,16 @@ class DemoTest(ExampleCase):
         self.addCleanup(run, down)
         self.demo()
         self.spec = specs.load("demo")
+        self.assertEqual([node["version"] for node in clusters.status("demo")["nodes"]], ["2.17.1"] * 3)
+        self.screen("drover upgrade demo --to 2.19.1 --min-healthy-time 0s")
         self.outdated()
         self.blocked_check()
         self.failed_trial()
-        self.rollback()
 
     def demo(self):
         parts = re.split(r"(?m)^(?=\$ |\[\d+:\d+\] |What the client)", self.screen(f"scripts/demo --bin {shlex.quote(str(BIN))}"))
-        failure, status, _ = (part for part in parts if part.startswith("$ drover"))
-        returned, upgraded = (part for part in parts if part.startswith("What the client"))
+        failure, status, _, rollback = (part for part in parts if part.startswith("$ drover"))
+        returned, upgraded, rolled_back = (part for part in parts if part.startswith("What the client"))
         self.assertEqual(failure.count("✔ Trial start"), 3)
         self.assertRegex(" ".join(failure.split()), r"bootstrap checks failed.*has returned os-\d to 2.17.1")
         for summary in (returned, upgraded):
@@ -50,6 +51,8 @@ class DemoTest(ExampleCase):
         summary = "".join(upgraded.splitlines(keepends=True)[:5])
         self.assert_shown("docs/getting-started/first-cluster.md", "three-hosts", summary)
         self.assert_shown(UPGRADE, "return", without_plan(failure))
+        self.assertRegex(rolled_back, r"✔ acknowledged documents .* 0 lost")
+        self.assert_shown(ROLLBACK, "rollback", rollback)
         self.assert_shown(TROUBLESHOOTING, "status", re.sub(r"(?s)\ncontroller .*?\n\n|\n\nopen rollouts.*", "\n…\n", status))
 
     def outdated(self):
@@ -69,10 +72,6 @@ class DemoTest(ExampleCase):
         file.write_text(original.replace("    environment:\n", "    environment:\n      - search.max_bucket=20000\n"))
         self.assert_shown(TROUBLESHOOTING, "failed-trial", without_plan(self.screen("drover restart demo", REFUSED)))
         file.write_text(original)
-
-    def rollback(self):
-        self.assert_shown(ROLLBACK, "rollback", self.screen("drover rollback demo"))
-        self.assertEqual([node["version"] for node in clusters.status("demo")["nodes"]], ["2.17.1"] * 3)
 
 
 if __name__ == "__main__":

@@ -262,9 +262,9 @@ class LongImageTest(RehearsalCase):
     def test_that_cannot_be_closed(self) -> None:
         self.upgrade_and_write("fixed-port", "-Ehttp.port=9200")
         before = self.snapshot()
-        self.says(("rollback", ".", "--yes"), PAUSED, "B11")
+        self.says(("rollback", ".", "--yes"), PAUSED, "B13")
         self.assertEqual(self.snapshot(), before)
-        self.says(("rollback", ".", "--yes", "--waive", "B11", "--reason", "the clients are stopped"), 0, EVERY_WRITE)
+        self.says(("rollback", ".", "--yes", "--waive", "B13", "--reason", "the clients are stopped"), 0, EVERY_WRITE)
         self.assert_kept()
 
 

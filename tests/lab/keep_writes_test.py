@@ -207,7 +207,7 @@ class LongRoleTest(HealthCase):
         manual = (distribution.ROLE.parents[2] / "docs/reference/permissions.md").read_text()
         cluster, indexes = (re.findall(r"`(.+?)`", re.search(rf"(?m)^\| {scope} \|.*", manual)[0]) for scope in ("Cluster", "All indexes"))
         for refusal in refusals:
-            self.assertEqual(set(re.findall(r"indices:[\w/*]+", refusal)), {*cluster, *indexes})
+            self.assertEqual(set(re.findall(r"(?:indices|cluster):[\w/*]+", refusal)), {*cluster, *indexes})
             self.assertIn("--admin-certificate", refusal)
         role = json.loads(distribution.ROLE.read_text())
         role["cluster_permissions"] += cluster

@@ -2,7 +2,7 @@
 add_library(drover_simulated_world STATIC
   promises.cc scenario.cc scenario_text.cc sim_agent.cc sim_backups.cc sim_boot.cc sim_clients.cc sim_cluster.cc sim_cluster_view.cc
   sim_companion.cc sim_file.cc sim_former.cc sim_hooks.cc sim_host.cc sim_images.cc sim_rest.cc sim_safeguards.cc sim_snapshots.cc
-  sim_network.cc sim_volumes.cc standbys/setup.cc world_faults.cc)
+  sim_copy.cc sim_network.cc sim_volumes.cc standbys/setup.cc world_faults.cc)
 target_link_libraries(drover_simulated_world
   PUBLIC drover_convert drover_driver drover_opensearch drover_store drover_rollout drover_base PRIVATE drover_options)
 

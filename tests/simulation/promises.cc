@@ -99,6 +99,9 @@ void Promises::OnRepair(const std::string& version) {
 void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outstanding& action) {
   const rollout::Verb* verb = VerbOf(action.action);
   if (verb != nullptr && std::holds_alternative<rollout::ReleaseBackup>(*verb)) return;
+  // Like a release, it has no result and changes nothing that lasts.
+  const auto* copy = std::get_if<rollout::CopyWrites>(&action.action);
+  if (copy != nullptr && copy->stage == rollout::CopyStage::kPrepare) return;
   // Commit before act: what has a result is in the outbox that the store holds.
   if (!std::holds_alternative<rollout::CancelOperation>(action.action) &&
       !IsOutstanding(committed, action.id)) {

@@ -75,7 +75,9 @@ class Simulation {
   // The faults count from the start of this plan.
   void ContinueWith(rollout::Plan plan);
   void PlanUndo();
-  void ShipperWrites(const std::string& replaced_uuid);
+  void ShipperWrites();
+  bool LacksShippedWrites();
+  void CheckClosedNodes();
   void PlanRevert(const rollout::Rollout& upgrade);
   void CheckUndo();
   void ScheduleFaults();
@@ -193,7 +195,7 @@ class Simulation {
   std::shared_ptr<const rollout::Plan> plan_;
   bool calm_ = false, judged_ = false, outlived_ = false;
   int owner_moves_ = 0, rollovers_ = 0;
-  std::vector<Document> shipped_;  // acknowledged by the new cluster of a rollback
+  std::vector<Document> shipped_;  // acknowledged before and during a rollback
   Time clients_rest_until_{};
   int resumes_ = 0, looks_stuck_ = 0, looks_leaderless_ = 0;
   Outcome outcome_;

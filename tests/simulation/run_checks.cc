@@ -3,6 +3,7 @@
 #include <string_view>
 #include <utility>
 
+#include "controller/rollout/rollback/closed_start.h"
 #include "tests/simulation/run.h"
 
 namespace drover::simulation {
@@ -122,7 +123,8 @@ bool Simulation::ChangedOnce(const SimHost& host, bool* edited) const {
   const int wanted = no_edit || (scenario_.shared && *edited) ? 0 : 1;
   *edited = *edited || edits > 0;
   const bool by_another = scenario_.shared && edits == 0;
-  return host.changes() == HostChanges{1, 1, by_another ? 0 : wanted};
+  const int starts = rollout::PlansClosedStart(*plan_) ? 2 : 1;
+  return host.changes() == HostChanges{starts, starts, by_another ? 0 : wanted};
 }
 
 // Members that share a file: where it names what others run, the outcome says so. One that was
@@ -194,6 +196,7 @@ void Simulation::CheckEnd() {
         "a snapshot that is no backup was left behind, although the cluster was available");
   }
   CheckStoppedNodes();
+  CheckClosedNodes();
   // One that went on after that end says itself what it has stopped.
   const std::string other =
       outlived_ ? (&Active() == &first_ ? *second_ : first_).rollout().reason : "";

@@ -5,6 +5,7 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/planning/windows.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/simulation/run.h"
@@ -35,13 +36,18 @@ rollout::World Simulation::Inspect() {
 void Simulation::CheckAnnouncedLoss() {
   const rollout::World world = Inspect();
   const rollout::Rollout upgrade = first_.rollout();
-  const auto request = rollout::UndoRequest(upgrade, 2, world);
+  auto request = rollout::UndoRequest(upgrade, 2, world);
   if (!request.ok()) return;
+  const auto keeping =
+      rollout::MakeUndoPlan(PlanId("rollback"), *request, upgrade, SpecOf(scenario_), world, {});
+  request->discard_writes = true;
   const auto plan =
       rollout::MakeUndoPlan(PlanId("rollback"), *request, upgrade, SpecOf(scenario_), world, {});
   if (!plan.ok() || !plan->undo) return promises_.Violated("no plan: " + plan.status().ToString());
   const rollout::Undo& undo = *plan->undo;
   const uint64_t lost = cluster_.operations() - hosts_.front()->OperationsIn(undo.copies);
+  if (lost > 0 && !(keeping.ok() && rollout::PlansClosedStart(*keeping)))
+    return promises_.Violated("a rollback would open without " + std::to_string(lost) + " writes");
   // "loses 3 operations ...", or no number.
   std::string word;
   uint64_t announced = 0;

@@ -1,4 +1,7 @@
 // Runs that are undone: an undisturbed rollout, then its rollback among the faults.
+#include <algorithm>
+#include "controller/rollout/rollback/closed_start.h"
+#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/simulation/run.h"
@@ -46,6 +49,8 @@ void Simulation::PlanUndo() {
     each->BeginUndo();
     if (scenario_.external_files) each->Deliver(WantedImage(kOldVersion), kOldVersion);
   }
+  const bool has_shipper = scenario_.undo > 1 && !scenario_.revert && scenario_.seed % 3 != 1;
+  if (has_shipper) ShipperWrites();
   rollout::World world = first_.Observe(true);
   const rollout::Rollout undone = first_.rollout();
   // Of every other one the plan is made while nobody can say what the snapshot holds.
@@ -57,16 +62,39 @@ void Simulation::PlanUndo() {
   if (!plan.ok()) return promises_.Violated("no plan back: " + plan.status().ToString());
   promises_.OnUndo(scenario_.undo, kOldVersion);
   ContinueWith(*plan);
-  if (scenario_.undo == 3 && !scenario_.revert && scenario_.seed % 3 == 0)
-    ShipperWrites(cluster_.uuid());
 }
 
-// It sends a refused write again.
-void Simulation::ShipperWrites(const std::string& replaced_uuid) {
-  if (Ended()) return;
-  schedule_.After(Millis(150), [this, replaced_uuid] { ShipperWrites(replaced_uuid); });
-  if (cluster_.uuid() == replaced_uuid) return;
-  if (const auto document = cluster_.Write()) shipped_.push_back(*document);
+bool Simulation::LacksShippedWrites() {
+  std::vector<Document> present = cluster_.Documents()["logs"];
+  std::ranges::sort(present);
+  return !std::ranges::includes(present, shipped_);
+}
+
+// It sends a refused write again, and reads what it has written.
+void Simulation::ShipperWrites() {
+  if (Ended() && !shipped_.empty()) return;
+  schedule_.After(Millis(400), [this] { ShipperWrites(); });
+  const auto document = cluster_.Write();
+  if (!document) return;
+  shipped_.push_back(*document);
+  if (cluster_.Health().status == "red" || !LacksShippedWrites()) return;
+  const rollout::RetainedWrites& writes = Active().rollout().writes;
+  const bool has_failed = writes.state == rollout::WritesState::kWaiting &&
+                          writes.closing != rollout::Closing::kFilling &&
+                          !writes.copy.problems.empty();
+  if (!has_failed) promises_.Violated("a client has reached the cluster before its writes");
+}
+
+// No cluster stays closed unannounced.
+void Simulation::CheckClosedNodes() {
+  const rollout::Rollout& rollout = Active().rollout();
+  if (!Begun() || (rollout.phase != Phase::kPaused && !Ended())) return;
+  for (const auto& each : hosts_) {
+    if (!each->closed() || !each->running()) continue;
+    if (Ended()) promises_.Violated(Name(rollout.phase) + " and " + each->node() + " is closed");
+    if (DescribeClosing(rollout).empty())
+      promises_.Violated("paused, and nobody says that " + each->node() + " is closed");
+  }
 }
 
 void Simulation::PlanRevert(const rollout::Rollout& upgrade) {
@@ -74,6 +102,7 @@ void Simulation::PlanRevert(const rollout::Rollout& upgrade) {
   const rollout::Rollout rollback = first_.rollout();
   rollout::Plan plan =
       rollout::DraftRevert(PlanId(NextRolloutId()), rollback, upgrade, SpecOf(scenario_));
+  plan.request.discard_writes = true;
   rollout::CompleteRevert(rollback, first_.Observe(true), &plan);
   promises_.OnUndo(scenario_.undo, NewVersion());
   ContinueWith(std::move(plan));
@@ -104,17 +133,16 @@ void Simulation::CheckUndo() {
   if (scenario_.undo == 1 && cluster_.Lost() > 0) {
     promises_.Violated("a rollback of tier 1 lost " + std::to_string(cluster_.Lost()) + " shards");
   }
+  const bool says_so = !DescribeUnkeptWrites(Active().rollout()).empty();
+  if (phase == Phase::kRolledBack && LacksShippedWrites() && !says_so)
+    promises_.Violated("rolled back, and nobody says that a write was not kept");
   if (!scenario_.faults.empty() || forgot_) return;
+  if (says_so) promises_.Violated("undisturbed, and not every write was kept");
   if (phase != Phase::kRolledBack) {
     promises_.Violated("undisturbed and not ROLLED_BACK but " + Name(phase) + ": " +
                        Active().rollout().reason);
   }
   if (!cluster_.Whole()) promises_.Violated("undisturbed, rolled back and not green");
-  const std::vector<Document> present = cluster_.Documents()["logs"];
-  for (const Document document : shipped_) {
-    if (std::ranges::count(present, document) != 1)
-      promises_.Violated("undisturbed, and a write to the new cluster was not kept once");
-  }
   if (resumes_ > 0) promises_.Violated("undisturbed and paused");
   size_t changed = 0;
   bool edited = false;

@@ -11,7 +11,7 @@ void SimHost::Join() {
   if (!NewContainer()) ++joins_;
   ++all_joins_;
   if (unreachable_ || data_disk_full_) on_fault();
-  cluster_.Join(index_, content_);
+  cluster_.Join(index_, content_, closed_);
   promises_.OnJoined(node_, content_);
 }
 

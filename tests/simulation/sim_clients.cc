@@ -45,12 +45,13 @@ SimCluster::Shard* SimCluster::ShardFor(const std::string& index, Document id) {
   return HasStartedPrimary(shard) ? &shard : nullptr;
 }
 
+bool SimCluster::IsOpen() const {
+  return std::ranges::any_of(nodes_, [](const Node& node) { return node.joined && !node.closed; });
+}
+
 std::optional<Document> SimCluster::Write(const std::string& index) {
-  if (!HasManager()) return std::nullopt;
-  if (!Indexes().contains(index)) {
-    if (settings.contains(rollout::kCreateIndexThrottle)) return std::nullopt;
-    CreateIndex(index, 1);
-  }
+  if (!HasManager() || !IsOpen()) return std::nullopt;
+  if (!Indexes().contains(index)) CreateIndex(index, 1);
   const Document id = ++last_document_;
   Shard* shard = ShardFor(index, id);
   if (shard == nullptr) return std::nullopt;
@@ -58,34 +59,6 @@ std::optional<Document> SimCluster::Write(const std::string& index) {
   ++shard->new_writes;
   ++operations_;
   return id;
-}
-
-void SimCluster::SaveWrites(const std::string& index, const std::string& saved) {
-  if (!Indexes().contains(saved)) CreateIndex(saved, nodes_.size() > 1 ? 1 : 0);
-  Shard& target = *std::ranges::find(shards_, saved, &Shard::index);
-  for (const Shard& shard : shards_) {
-    if (shard.index != index) continue;
-    for (const Document id : shard.documents) {
-      target.documents.push_back(id);
-      target.saved_from[id] = index;
-    }
-  }
-  DeleteIndex(index);
-}
-
-std::optional<size_t> SimCluster::WriteSavedWrites(const std::string& saved) {
-  if (!Indexes().contains(saved)) return 0;
-  const auto documents = std::ranges::find(shards_, saved, &Shard::index)->saved_from;
-  for (const auto& [id, index] : documents) {
-    if (!Indexes().contains(index)) CreateIndex(index, 1);
-    Shard* shard = ShardFor(index, id);
-    if (shard == nullptr) return std::nullopt;
-    if (std::ranges::count(shard->documents, id) > 0) continue;
-    shard->documents.push_back(id);
-    ++shard->new_writes;
-  }
-  DeleteIndex(saved);
-  return documents.size();
 }
 
 void SimCluster::PlaceNewPrimary(Shard& shard) {

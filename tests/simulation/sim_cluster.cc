@@ -113,9 +113,10 @@ void SimCluster::ClearExclusions() {
   MoveVote();
 }
 
-void SimCluster::Join(int i, const std::string& version) {
+void SimCluster::Join(int i, const std::string& version, bool closed) {
   Node& node = nodes_[static_cast<size_t>(i)];
   node.joined = true;
+  node.closed = closed;
   node.joined_at = schedule_.now();
   node.version = version;
   if (node.replaced) CompareVolume(i);

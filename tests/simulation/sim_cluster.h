@@ -15,7 +15,8 @@
 #include "controller/model/cluster_spec.h"
 #include "controller/model/observation.h"
 #include "controller/rollout/action.h"
-#include "controller/rollout/planning/snapshots/write_hold.h"
+#include "controller/rollout/planning/inventory.h"
+#include "controller/rollout/retained_writes.h"
 #include "tests/simulation/random.h"
 #include "tests/simulation/schedule.h"
 
@@ -39,6 +40,7 @@ class SimCluster {
     bool joined = false;
     std::string votes_as = id;  // in the voting configuration, which knows it by an earlier id
     bool replaced = false;      // its volume, since it was last in the cluster
+    bool closed = false;        // to clients
     Time joined_at{};
     uint64_t breaker_trips = 0;
   };
@@ -57,7 +59,7 @@ class SimCluster {
   // The process of a node is up. If it is the first, the volumes decide which cluster forms.
   void Discover();
   // Node `i` finds the others, or is gone.
-  void Join(int i, const std::string& version);
+  void Join(int i, const std::string& version, bool closed = false);
   void Leave(int i);
   // As JoinTaskExecutor does: an index is newer, all other nodes have a newer major version, or
   // its data is that of another cluster.
@@ -69,12 +71,10 @@ class SimCluster {
   void CreateIndex(const std::string& name, int replicas);
   void SetReplicas(const std::string& name, int replicas);
   void DeleteIndex(const std::string& name);
+  // Whether they can reach a node.
+  bool IsOpen() const;
   // No value if the write is refused. It creates the index, as action.auto_create_index does.
   std::optional<Document> Write(const std::string& index = "logs");
-  // Takes an index out of the way of a restore, and writes its documents again afterwards.
-  void SaveWrites(const std::string& index, const std::string& saved);
-  // No value while an index takes no writes.
-  std::optional<size_t> WriteSavedWrites(const std::string& saved);
   // A reindex or a snapshot of theirs, which a stop would interrupt.
   struct Work {
     Time since;
@@ -94,6 +94,12 @@ class SimCluster {
   void EmptyVolume(int i) { ReplaceVolume(i, {IdOf(i) + "-" + std::to_string(next_id_++)}); }
   const std::string& IdOf(int i) const { return nodes_[static_cast<size_t>(i)].id; }
   const std::string& uuid() const { return uuid_; }
+
+  // The copy of a rollback (sim_copy.cc). `uuid` is that of the backup. `mirrors`: it also deletes
+  // what the volumes lack. No value while an index takes no writes.
+  std::optional<rollout::CopyResult> CopyWrites(const std::map<int, Volume>& retained,
+                                                const std::string& uuid, bool mirrors);
+  rollout::WriteMarks Marks() const;
 
   // Writes that were ever acknowledged.
   uint64_t operations() const { return operations_; }
@@ -173,7 +179,7 @@ class SimCluster {
   // How the next snapshot ends; empty: as it should.
   std::string next_snapshot_state;
 
-  std::map<std::string, std::string> settings;  // flat; those of a write hold are transient
+  std::map<std::string, std::string> settings;  // flat
   std::set<std::string> exclusions;             // from voting, by node name
   // While there are some, no change of settings is taken.
   std::set<std::string> archived;
@@ -202,13 +208,13 @@ class SimCluster {
     bool phantom = false;  // of an index that is red by a fault
     bool from_snapshot = false;
     bool of_client = false;
-    bool is_new = false;                           // no copy has started yet
-    bool failed = false;                           // see FailPrimaries
+    bool is_new = false;  // no copy has started yet
+    bool failed = false;  // see FailPrimaries
+    std::string history = "first";
     std::string uuid, created_version = "2.17.1";  // of its index
     Time created_at{};
     std::vector<Document> documents;
-    std::map<Document, std::string> saved_from;  // in the index of saved writes
-    uint64_t new_writes = 0;                     // since its primary started
+    uint64_t new_writes = 0;  // since its primary started
     std::string Name() const { return index + "/" + std::to_string(number); }
   };
   // What the nodes persist.

@@ -69,7 +69,7 @@ rollout::HealthView SimCluster::Health() const {
                               copy.delayed_until > schedule_.now();
       health.delayed_unassigned += is_delayed ? 1 : 0;
       if (started) continue;
-      if (copy.primary && !shard.is_new) {
+      if (copy.primary && !shard.is_new && (!shard.from_snapshot || shard.failed)) {
         health.status = "red";
       } else if (health.status == "green") {
         health.status = "yellow";
@@ -124,14 +124,11 @@ rollout::ClusterObservation SimCluster::Observe() const {
   seen.recovery.shards = seen.health.initializing;
   seen.manager_node_id = nodes_[static_cast<size_t>(manager_)].id;
   seen.low_disk_watermark = "85%";
-  for (const auto& setting : settings) {
-    (rollout::IsWriteHoldSetting(setting.first) ? seen.transient_settings
-                                                : seen.persistent_settings)
-        .insert(setting);
-  }
+  seen.persistent_settings.insert(settings.begin(), settings.end());
   for (const Node& node : nodes_) {
     seen.endpoints.push_back({"http://192.0.2." + node.name.substr(3) + ":9200", node.name,
-                              "search", uuid_, node.joined ? "" : "connection refused"});
+                              "search", uuid_,
+                              node.joined && !node.closed ? "" : "connection refused"});
   }
   for (int voter : voters_) {
     seen.last_committed_config.push_back(nodes_[static_cast<size_t>(voter)].votes_as);

@@ -37,6 +37,7 @@ bool SimHost::StartFormer(const std::string& id) {
     created_at_ = former_->created_at;
     started_at_ = former_->started_at;
     container_revision_ = former_->revision;
+    closed_ = former_->closed;
     former_.reset();
   } else if ((!id.empty() && id != ContainerId()) || !CanStart()) {
     return false;
@@ -78,12 +79,13 @@ OperationEnd SimHost::MakeAnew(const OperationId& id, const rollout::UpService& 
   promises_.OnUp(id, built_ && file_image_ == delivered_
                          ? rollout::WithTag(file_image_, image->second)
                          : file_image_);
-  const bool same =
-      image_ == file_image_ && content_ == image->second && container_revision_ == file_revision;
+  const bool same = image_ == file_image_ && content_ == image->second &&
+                    container_revision_ == file_revision && closed_ == up.closed;
   if (same && running_ && !up.recreate) return Up();
   if (running_) StopByVerb(id);
   if (!former_ && started_at_ != Time{})
-    former_ = Former{container_, image_, content_, created_at_, started_at_, container_revision_};
+    former_ = Former{container_,          image_, content_, created_at_, started_at_,
+                     container_revision_, closed_};
   if (!same || up.recreate) {
     container_ = ++containers_;
     created_at_ = schedule_.now();
@@ -91,6 +93,7 @@ OperationEnd SimHost::MakeAnew(const OperationId& id, const rollout::UpService& 
   image_ = file_image_;
   content_ = image->second;
   container_revision_ = file_revision;
+  closed_ = up.closed;
   const bool fails = next_start_ == FaultKind::kStartFails;
   if (fails && (up.recreate || NewContainer())) {
     started_at_ = Time{};
@@ -118,8 +121,9 @@ void SimHost::UpByHand(const std::string& tag) {
   images_[file_image_] = version;
   // The owner has removed the cause.
   if (version != kOldVersion) next_start_.reset();
-  if (image_ != file_image_ || started_at_ == Time{}) {
+  if (image_ != file_image_ || started_at_ == Time{} || closed_) {
     StopByHand();
+    closed_ = false;
     container_ = ++containers_;
     created_at_ = schedule_.now();
     image_ = file_image_;

@@ -42,7 +42,9 @@ rollout::OperationEnd SimHooks::Examine(const rollout::RunHook& hook) {
 }
 
 bool SimHooks::Serves(const std::string& node) const {
-  return std::ranges::count(cluster_.Nodes(), node, &rollout::NodeView::name) > 0;
+  return std::ranges::any_of(cluster_.Observe().endpoints, [&node](const auto& endpoint) {
+    return endpoint.node_name == node && endpoint.error.empty();
+  });
 }
 
 bool SimHooks::Exempt(const std::string& node) {

@@ -276,6 +276,7 @@ OperationEnd SimHost::Examine(const OperationId& id, const rollout::Verb& verb, 
   }
   const bool made_since = created_at_ >= began || !std::get<rollout::UpService>(verb).recreate;
   const bool up = running_ && image_ == file_image_ && made_since &&
+                  closed_ == std::get<rollout::UpService>(verb).closed &&
                   (!built_ || content_ == images_.at(image_));
   return up ? done : Interrupted();
 }

@@ -123,6 +123,7 @@ class SimHost {
   rollout::ProjectView Project() const;
   const std::string& file_image() const { return file_image_; }
   bool running() const { return running_; }
+  bool closed() const { return closed_; }
   // Whether the process is gone because of a verb, and no later verb has started it.
   bool stopped_by_verb() const { return stopped_by_verb_; }
   // Whether its container was made again from the same image.
@@ -180,6 +181,7 @@ class SimHost {
     std::string image, content;
     Time created_at{}, started_at{};
     int revision = 0;
+    bool closed = false;
   };
   // What a volume backup holds beside the data.
   struct Saved {
@@ -264,6 +266,7 @@ class SimHost {
   int container_ = 1, containers_ = 1, container_revision_ = 0;
   int returned_container_ = 0;  // it can be started although it never ran
   std::optional<Former> former_;
+  bool closed_ = false;  // the container, to clients
   std::string image_, content_;
   bool running_ = true, hung_ = false, stopped_by_verb_ = false, restarts_ = true;
   Time created_at_{}, started_at_{};  // of the container

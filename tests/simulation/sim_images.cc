@@ -90,6 +90,7 @@ rollout::ContainerView SimHost::Container() const {
   view.started_at = started_at_;
   view.finished_at = finished_at_;
   view.run = Run();
+  view.closed = closed_;
   view.mounts = {{"volume", "search_data", "/var/lib/docker/volumes/search_data",
                   "/usr/share/opensearch/data", false},
                  {"bind", "", "/srv/snap", "/snap", false}};

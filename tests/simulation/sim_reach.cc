@@ -2,13 +2,14 @@
 
 #include <algorithm>
 #include <utility>
+#include "controller/rollout/rollback/closed_start.h"
 
 namespace drover::simulation {
 namespace {
 
 using rollout::EventBody;
 
-constexpr Millis kSnapshotPoll{500};
+constexpr Millis kSnapshotPoll{500}, kCopyTime{4'000};
 // After the start of a term, as in Gateway::AwaitFirstConnection.
 constexpr Millis kTunnelWaits{15'500};
 constexpr Millis kTunnelRetry{200};
@@ -127,6 +128,22 @@ void SimReach::FollowSnapshot(uint64_t life, const rollout::ActionId& id, const 
   });
 }
 
+rollout::CopyEnded SimReach::Copy(const rollout::ActionId& id, rollout::CopyStage stage) {
+  rollout::CopyEnded ended{.id = id, .error = "it was interrupted", .may_pass = true};
+  if (std::ranges::count(rollout().outstanding, id, &rollout::Outstanding::id) == 0) return ended;
+  ended.is_open = rollout::StartsClosed(rollout()) && around_.cluster.IsOpen();
+  if (ended.is_open) return ended;
+  std::map<int, SimCluster::Volume> retained;
+  for (const auto& host : around_.hosts) {
+    if (!around_.network.IsConnected(this, host->index()) || !host->engine_up()) return ended;
+    for (const auto& [name, data] : host->retained()) retained[host->index()] = data.volume;
+  }
+  const auto copy = around_.cluster.CopyWrites(retained, rollout().plan->ClusterUuid(),
+                                               stage == rollout::CopyStage::kClosed);
+  // The real one waits for the primaries.
+  return copy ? rollout::CopyEnded{id, *copy} : ended;
+}
+
 // One function for each kind of action, like the live effects'.
 struct SimReach::Performer {
   SimReach& self;
@@ -235,17 +252,22 @@ struct SimReach::Performer {
   void operator()(const rollout::RestoreMetadata& order) {
     Change([order](SimCluster& cluster) {
       for (const auto& one : order.repositories) cluster.repositories[one.repository] = one;
-      for (const auto& snapshot : cluster.Snapshots())
-        cluster.WriteSavedWrites(rollout::SavedWritesIndex(snapshot.name));
     });
   }
   void operator()(const rollout::RestoreSnapshot& order) {
     Change([order](SimCluster& cluster) {
-      const rollout::Refill refill =
-          rollout::PlanRefill(order, cluster.Snapshot(order.snapshot), cluster.Observe(), false);
-      for (const std::string& index : refill.in_the_way)
-        cluster.SaveWrites(index, rollout::SavedWritesIndex(order.snapshot));
       cluster.RestoreIndices(order.snapshot, order.indices, order.global_state, order.rest);
+    });
+  }
+  void operator()(const rollout::CopyWrites& order) {
+    if (order.stage == rollout::CopyStage::kPrepare) return;
+    self.around_.schedule.After(kCopyTime, [*this, order]() mutable {
+      if (life != self.current_life()) return;
+      Send([*this, order]() -> EventBody { return self.Copy(id, order.stage); },
+           [id = id](const std::string& error) -> EventBody {
+             return rollout::CopyEnded{.id = id, .error = error, .may_pass = true};
+           },
+           /*changes=*/true);
     });
   }
   void operator()(const rollout::RetryFailedShards& retry) {

@@ -77,6 +77,7 @@ class SimReach : public ControllerPort {
   void Transmit(SimRest::Call call, SimRest::Reply reply);
   void SendOrder(std::function<void()> send);
   void Answer(uint64_t life, const rollout::EventBody& body);
+  rollout::CopyEnded Copy(const rollout::ActionId& id, rollout::CopyStage stage);
   void FollowSnapshot(uint64_t life, const rollout::ActionId& id, const std::string& name);
   // The host of that name; of several members on one, the one that the action's id names.
   int HostOf(const std::string& name, const std::string& id) const;

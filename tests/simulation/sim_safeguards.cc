@@ -95,6 +95,7 @@ void SimHost::CreateSaved(const Saved& saved) {
   image_ = saved.image;
   content_ = saved.content;
   container_revision_ = saved.revision;
+  closed_ = false;
   created_at_ = schedule_.now();
   started_at_ = Time{};
   former_.reset();

@@ -63,11 +63,7 @@ void SimCluster::RestoreIndices(const std::string& snapshot,
                                 const std::vector<std::string>& indices, bool with_settings,
                                 bool rest) {
   const State& contents = *snapshots_.at(snapshot).contents;
-  if (with_settings) {
-    std::erase_if(settings,
-                  [](const auto& one) { return !rollout::IsWriteHoldSetting(one.first); });
-    settings.insert(contents.settings.begin(), contents.settings.end());
-  }
+  if (with_settings) settings = contents.settings;
   std::set<std::string> present;
   for (const Shard& shard : shards_) present.insert(shard.index);
   const std::string uuid = "restored-" + std::to_string(next_id_++);
@@ -77,7 +73,7 @@ void SimCluster::RestoreIndices(const std::string& snapshot,
     std::ranges::stable_partition(shard.copies, &Copy::primary);
     for (Copy& copy : shard.copies) copy = {.primary = copy.primary, .search = copy.search};
     shard.in_sync.clear();
-    shard.uuid = uuid + shard.index;
+    shard.history = shard.uuid = uuid + shard.index;
     shard.new_writes = 0;
     shard.from_snapshot = true;
     shards_.push_back(std::move(shard));

@@ -30,7 +30,6 @@ void SimCluster::LoadState(const State& state) {
   newest_index_ = state.newest_index;
   shards_ = state.shards;
   settings = state.settings;
-  std::erase_if(settings, [](const auto& one) { return rollout::IsWriteHoldSetting(one.first); });
   repositories = state.repositories;
   exclusions = state.exclusions;
   for (size_t i = 0; i < nodes_.size(); ++i) nodes_[i].votes_as = state.voter_ids[i];

@@ -235,6 +235,7 @@ void Simulation::FollowSuggestion(bool gives_up) {
 void Simulation::OperatorLooks() {
   schedule_.After(kOperatorLooks, [this] { OperatorLooks(); });
   CheckStoppedNodes();
+  CheckClosedNodes();
   if (scenario_.owner) OwnerActs();
   if (Ended()) return;
   if (calm_ && Active().rollout().phase == Phase::kPaused) {

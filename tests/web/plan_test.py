@@ -63,6 +63,14 @@ class PlanTest(PageTest):
             self.browser.wait("new plan", lambda: self.browser.run("return location.hash") == "#/plan/9b21d0c5")
             self.assertEqual(request, fields_set(self.made(f"RolloutService/{call}")[-1]))
 
+    def test_a_rollback_can_be_planned_again_without_the_writes(self):
+        self.plan.update(kind="ROLLOUT_KIND_ROLLBACK", undoes="7f3c9a1e", tier=2, keeps_writes=True)
+        self.world.plan_details = {"rollback": {"id": "7f3c9a1e", "tier": 2}}
+        self.go(PLAN)
+        self.browser.click("Plan it without the writes")
+        self.browser.wait("new plan", lambda: self.browser.run("return location.hash") == "#/plan/9b21d0c5")
+        self.assertEqual({"id": "7f3c9a1e", "tier": 2, "discard_writes": True}, fields_set(self.made("RolloutService/RollBackRollout")[-1]))
+
     def test_a_request_is_not_guessed_for_a_plan_without_one(self):
         self.world.plan_details = {}
         self.go(PLAN)

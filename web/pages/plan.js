@@ -54,10 +54,14 @@ export async function planGoal(goal) {
   throw new Refusal(409, 'FAILED_PRECONDITION', text + run);
 }
 
-/** Sends the plan's own request again, unchanged. @param {Api.GetPlanResponse} saved */
-async function again({ request, rollback }) {
+/**
+ * Sends the plan's own request again.
+ * @param {Api.GetPlanResponse} saved
+ * @param {Partial<Api.RollBackRolloutRequest>} [change] of a rollback's
+ */
+async function again({ request, rollback }, change) {
   if (!rollback) return makePlan(request ?? {});
-  const { plan } = await call('RolloutService/RollBackRollout', rollback);
+  const { plan } = await call('RolloutService/RollBackRollout', { ...rollback, ...change });
   location.hash = plan ? link('plan', plan.id) : link('rollout', rollback.id);
 }
 
@@ -169,11 +173,12 @@ export function planScreen(id) {
         }
       },
     });
-  const renew = async () => {
+  /** @param {Partial<Api.RollBackRolloutRequest>} [change] */
+  const renew = async (change) => {
     [busy, refused] = [true, ''];
     page.draw();
     try {
-      if (saved) await again(saved);
+      if (saved) await again(saved, change);
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       refused = error.message;
@@ -259,8 +264,16 @@ export function planScreen(id) {
             : request && may('RolloutService/CreatePlan')) &&
             h(
               'button',
-              { key: 'again', disabled: busy, onclick: renew },
+              { key: 'again', disabled: busy, onclick: () => renew() },
               busy ? 'Checking…' : 'Check again',
+            ),
+          rollback &&
+            (made.keeps_writes || blocking.some(({ id }) => id === 'B12')) &&
+            may('RolloutService/RollBackRollout') &&
+            h(
+              'button',
+              { key: 'discard', disabled: busy, onclick: () => renew({ discard_writes: true }) },
+              'Plan it without the writes',
             ),
         ),
         refused && h('p.refused', { role: 'alert' }, badge('FAILED', refused)),

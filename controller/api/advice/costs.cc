@@ -39,7 +39,7 @@ std::string CostOfOutdatedBackups(const Rollout& rollout) {
   if (!plan.StopsAll() || plan.undo || !rollout.backups.outdated() || !NewImageRan(rollout))
     return "";
   return "takes no new backups unless every node serves " + plan.from_version +
-         " again, so a rollback may lose recent writes";
+         " again, so a rollback restores older ones";
 }
 
 std::string CostOfRetry(const Rollout& rollout) {
@@ -80,17 +80,17 @@ std::string CostOfRollback(const Rollout& upgrade, rollout::RollbackMethod metho
     case kNothingToReplace:
       return "ends the upgrade on " + upgrade.plan->from_version + ", and loses nothing";
     case kUnknown:
-      cost = "may stop the cluster, and lose the writes since the backup";
+      cost = "may stop the cluster, and restore a backup";
       break;
     case kReplicas:
       cost = "rebuilds " + NodesThat(upgrade, &MemberState::NewImageRan) +
              " from replicas, and loses nothing, if the other nodes serve every shard";
       break;
     case kVolumeBackups:
-      cost = "stops the cluster, and loses any writes since the volume backups";
+      cost = "stops the cluster, restores the volume backups, and keeps the writes since";
       break;
     case kSnapshot:
-      cost = "stops the cluster, and loses all writes since the snapshot";
+      cost = "stops the cluster, restores the snapshot, and keeps the writes since";
       if (const auto& obstacles = upgrade.plan->restore_obstacles; !obstacles.empty()) {
         cost += "; it is refused unless this is fixed: " + Joined(obstacles, "; ");
       }

@@ -14,7 +14,9 @@ namespace {
 
 std::vector<std::string> UndoPromises(const rollout::Plan& plan) {
   std::vector<std::string> promises = {
-      plan.StopsAll() ? "all nodes are down at the same time" : "one node down at a time",
+      plan.StopsAll() ? "all nodes are down at the same time, for about " +
+                            FormatDuration(std::chrono::ceil<std::chrono::seconds>(plan.expected))
+                      : "one node down at a time",
       plan.undo->loss};
   const bool keeps = std::any_of(plan.members.begin(), plan.members.end(), [](const auto& member) {
     return member.volume != rollout::VolumeChange::kNone;
@@ -41,7 +43,7 @@ std::vector<std::string> Promises(const rollout::Plan& plan) {
   if (plan.request.companions_only) return {"no node stops"};
   if (plan.StopsAll()) {
     return {"all nodes are down at the same time",
-            "a backup of each volume: a rollback loses nothing until clients write again"};
+            "a backup of each volume: a rollback restores it, and keeps the writes since"};
   }
   const int largest = LargestBatch(plan);
   std::vector<std::string> promises = {largest == 1 ? "one node down at a time"

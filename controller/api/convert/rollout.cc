@@ -13,6 +13,7 @@
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -358,6 +359,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
     out->set_tier(Count(plan.undo->tier));
     out->set_loss(plan.undo->loss);
     if (CanKeepWrites(plan)) out->set_can_keep_writes(true);
+    if (plan.undo->keeps_writes) out->set_keeps_writes(true);
     out->set_reverts(plan.undo->reverts);
   }
 }
@@ -409,6 +411,11 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   }
   out->set_sequence(rollout.sequence);
   OutcomeToProto(rollout, out);
+  for (const std::string& text : DescribeUnkeptWrites(rollout)) {
+    pb::StackProblem& shown = *out->add_problems();
+    shown.set_text(text);
+    shown.set_of_writes(true);
+  }
   for (const rollout::StackProblem& problem : rollout.stack.problems) {
     pb::StackProblem& shown = *out->add_problems();
     shown.set_text(problem.text);

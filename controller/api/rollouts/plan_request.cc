@@ -80,6 +80,7 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
     pb::RollBackRolloutRequest* const rollback = out->mutable_rollback();
     rollback->set_id(plan.Reverts() ? plan.undo->reverts : plan.undo->rollout);
     rollback->set_revert(plan.Reverts());
+    if (asked.discard_writes) rollback->set_discard_writes(true);
     // The planned tier, because another one could lose more data.
     if (!plan.Reverts()) rollback->set_tier(static_cast<uint32_t>(plan.undo->tier));
     return add_waivers(rollback);

@@ -60,8 +60,10 @@ StatusOr<std::optional<rollout::Rollout>> InspectForRollback(const jobs::Parts& 
 
 Status PlanRollback(const jobs::Parts& parts, const Caller& caller,
                     pb::RollBackRolloutRequest request, pb::RollBackRolloutResponse* response) {
-  if (request.unattended() && (request.revert() || request.tier() > 0 || request.waive_size() > 0))
-    return InvalidArgument("unattended cannot be combined with revert, tier or waive");
+  if (request.unattended() && (request.revert() || request.tier() > 0 || request.waive_size() > 0 ||
+                               request.discard_writes()))
+    return InvalidArgument(
+        "unattended cannot be combined with revert, tier, waive or discard_writes");
   DROVER_ASSIGN_OR_RETURN(const auto undone, InspectForRollback(parts, &request));
   rollout::PlanRequest wanted;
   wanted.cluster = request.cluster();
@@ -74,15 +76,15 @@ Status PlanRollback(const jobs::Parts& parts, const Caller& caller,
   }
   wanted.tier = static_cast<int>(std::min(request.tier(), 9U));
   wanted.unattended = request.unattended();
+  wanted.discard_writes = request.discard_writes();
   wanted.waivers = WaiversOf(request, caller.name);
   if (!request.ends().empty()) wanted.takeover = rollout::Takeover{request.ends()};
   if (!wanted.waivers.empty())
     DROVER_RETURN_IF_ERROR(Authorize(caller, "RolloutService/WaiveCheck"));
   DROVER_RETURN_IF_ERROR(rollout::CheckWaivers(wanted.waivers));
-  DROVER_ASSIGN_OR_RETURN(
-      const auto plan,
-      request.revert() ? parts.coordinator->PlanRevert(wanted.undoes, caller.name, wanted.waivers)
-                       : parts.coordinator->PlanRollback(wanted, caller.name));
+  DROVER_ASSIGN_OR_RETURN(const auto plan,
+                          request.revert() ? parts.coordinator->PlanRevert(wanted, caller.name)
+                                           : parts.coordinator->PlanRollback(wanted, caller.name));
   ToProto(*plan, response->mutable_plan());
   return OkStatus();
 }
@@ -95,6 +97,7 @@ Status FindRouteFor(const jobs::Parts& parts, const Caller& caller,
   if (request.goal().kind() == pb::ROLLOUT_KIND_ROLLBACK) {
     DROVER_RETURN_IF_ERROR(Authorize(caller, "RolloutService/RollBackRollout"));
     goal.kind = rollout::Kind::kRollback;
+    goal.discard_writes = request.discard_writes();
   } else if (!goal.repair) {
     DROVER_ASSIGN_OR_RETURN(goal, ReadPlanRequest(caller, request.goal()));
   }

@@ -32,7 +32,6 @@ struct View {
   std::string notice;
   // If set, it is applied to all text before that is wrapped or cut, and so possibly twice.
   std::function<std::string(const std::string&)> rewrite;
-  bool keeps_writes = false;  // the command has --keep-writes
 };
 
 class Line {

@@ -67,7 +67,9 @@ RunFailure RollBackWithoutLoss(Session& session, const v1::Rollout& rollout) {
   confirmed.yes = true;
   const Exit exit = RunPlan(session, confirmed, *plan);
   if (exit == Exit::kOk || exit == Exit::kProblems)
-    return {Exit::kRolledBack, failed + "; Drover has rolled back to " + rollout.from_version()};
+    return {Exit::kRolledBack,
+            failed + "; Drover has rolled back to " + rollout.from_version() +
+                (exit == Exit::kOk ? "" : ", with problems: drover status " + rollout.cluster())};
   return {exit == Exit::kWatchEnded ? exit : Exit::kPaused,
           failed + "; its rollback has not finished: drover status " + rollout.cluster()};
 }

@@ -299,9 +299,8 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
       AddKnownBackups(leftovers_, history, &report);
     }
   } else if (report.advice.empty() && !draft.last_upgrade.empty()) {
-    report.Advise(
-        {"Drover knows no fix. To roll back the last upgrade, after seeing what that loses:",
-         printed::RollbackOf(draft.last_upgrade)});
+    report.Advise({"Drover knows no fix. To roll back the last upgrade, after seeing its plan:",
+                   printed::RollbackOf(draft.last_upgrade)});
   }
   return report;
 }

@@ -22,7 +22,17 @@ std::vector<std::pair<std::string, opensearch::RestRequest>> CopyProbes(const st
       {"indices:admin/mapping/put", {"PUT", absent + "/_mapping", R"({"properties":{}})"}},
       {"indices:admin/aliases*", {"PUT", absent + "/_alias" + absent + "-alias"}},
       {"indices:admin/rollover", {"POST", absent + "/_rollover?dry_run=true"}},
-      {"indices:admin/data_stream/create", {"PUT", "/_data_stream" + absent + "-INVALID"}},
+      {"indices:admin/data_stream/*", {"PUT", "/_data_stream" + absent + "-INVALID"}},
+      {"indices:admin/delete", {"DELETE", absent}},
+      {"indices:admin/close*", {"POST", absent + "/_close"}},
+      {"indices:admin/open", {"POST", absent + "/_open"}},
+      {"indices:admin/settings/update", {"PUT", absent + "/_settings", R"({"gc_deletes":null})"}},
+      {"indices:admin/index_template/*", {"DELETE", "/_index_template" + absent}},
+      {"indices:admin/template/*", {"DELETE", "/_template" + absent}},
+      {"cluster:admin/component_template/*", {"DELETE", "/_component_template" + absent}},
+      {"cluster:admin/ingest/pipeline/*", {"DELETE", "/_ingest/pipeline" + absent}},
+      {"cluster:admin/search/pipeline/*", {"DELETE", "/_search/pipeline" + absent}},
+      {"cluster:admin/script/*", {"DELETE", "/_scripts" + absent}},
       {"indices:data/read/search*", {"POST", absent + "/_search"}},
       {"indices:data/read/scroll*", {"POST", "/_search/scroll", R"({"scroll_id":"none"})"}}};
   if (index.empty()) return probes;

@@ -15,6 +15,7 @@ enum class Origin : uint8_t { kBackup, kUnknown, kSinceRollback };
 struct ShardMarks {
   // Before the backup, in the retained data, and at the end of the rollback.
   rollout::ShardMark backup, retained, restored;
+  bool is_exact = false;  // as in RetainedWrites
 
   // Volume backups keep the history, and a snapshot begins another one with the same documents. A
   // mark of release 0.1.0 has none, so only the first can be recognized.
@@ -24,20 +25,22 @@ struct ShardMarks {
     return is_same && (restored.history.empty() || restored.operations >= backup.operations);
   }
 
-  // The backup also has what was written after its mark. A term below the first since the rollback
-  // shows that: a node that starts on a volume backup raises it, but a snapshot can have any.
+  // The backup also has what was written after its mark. Marks from before the opening show that,
+  // and so does a term from before a volume backup's start. A snapshot can repeat any term.
   [[nodiscard]] Origin OriginOf(const std::string& history, uint64_t sequence,
                                 uint64_t term) const {
     const bool is_of_snapshot = history != retained.history;
-    uint64_t first_term = restored.is_first_term ? restored.term : 0;
-    if (!is_of_snapshot) first_term = std::max<uint64_t>(backup.term, 1) + 1;
-    if (ContinuesBackup(history) &&
-        (sequence < std::max(backup.operations, restored.least_restored) || term < first_term))
+    const uint64_t first_term = is_of_snapshot ? 0 : std::max<uint64_t>(backup.term, 1) + 1;
+    if (ContinuesBackup(history) && (sequence < EndOfBackup() || term < first_term))
       return Origin::kBackup;
-    const uint64_t end = restored.is_first_term ? restored.most_restored : restored.operations;
-    const bool is_later = (history == restored.history && sequence >= end) ||
+    const bool is_later = (history == restored.history && sequence >= restored.operations) ||
                           (!is_of_snapshot && term >= restored.term);
     return is_later ? Origin::kSinceRollback : Origin::kUnknown;
+  }
+
+  // No client has taken a sequence number below this since the rollback.
+  [[nodiscard]] uint64_t EndOfBackup() const {
+    return is_exact ? restored.operations : backup.operations;
   }
 };
 

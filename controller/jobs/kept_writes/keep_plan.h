@@ -1,15 +1,15 @@
-// What `drover rollback --keep-writes` would do, before or after the rollback. See
-// docs/adr/2027-01-04-writes-are-copied-after-the-rollback.md.
+// What a copy of the writes would do: that of a rollback, or a merge after one.
+
 #ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_KEEP_PLAN_H_
 #define DROVER_CONTROLLER_JOBS_KEPT_WRITES_KEEP_PLAN_H_
 
 #include <algorithm>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "controller/jobs/kept_writes/retained_node.h"
+#include "controller/rollout/rollback/planned_copy.h"
 #include "drover/control/v1/index.pb.h"
 
 namespace drover::jobs {
@@ -33,11 +33,12 @@ struct KeepPlan {
 // Changes nothing. FAILED_PRECONDITION says why no write can be kept.
 StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster);
 
-// The indexes of clients in which more documents may have been deleted since the rollback than
-// `own_deletions` has. A restart resets the counters, so each index that has had one is among them.
-StatusOr<std::set<std::string>> IndexesWithDeletions(
-    opensearch::RestClient& live, const rollout::WriteMarks& backup,
-    const std::map<std::string, uint64_t>& own_deletions);
+// Before a rollback that keeps the writes.
+rollout::CopyPreview PreviewCopy(const Parts& parts, const rollout::Plan& plan,
+                                 const rollout::World& world);
+
+// Nothing can be copied without them.
+Status CheckMarks(const rollout::Plan& rollback);
 
 }  // namespace drover::jobs
 

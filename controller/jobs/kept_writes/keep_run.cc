@@ -8,188 +8,17 @@
 #include <utility>
 
 #include "common/base/words.h"
-#include "controller/jobs/kept_writes/not_kept.h"
-#include "controller/jobs/kept_writes/shard_choice.h"
-#include "controller/jobs/kept_writes/shard_copy.h"
+#include "controller/jobs/kept_writes/merge.h"
 #include "controller/jobs/temporary_node/failures.h"
 #include "controller/opensearch/http/cancel_scope.h"
-#include "controller/opensearch/observe.h"
-#include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/rollback/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
 
 using control::v1::KeepWritesResponse;
-using control::v1::KeptIndex;
-using opensearch::At;
 
-constexpr Millis kCheckInterval{5'000};
 constexpr Millis kMessagePoll{100};
-
-uint64_t HandledDocuments(const KeptIndex& index) {
-  return index.created() + index.updated() + index.present() + index.superseded() +
-         index.not_kept();
-}
-
-class WriteKeeper {
- public:
-  WriteKeeper(const Parts& parts, const KeepPlan& plan,
-              std::function<void(const std::string&)> tell, std::function<Status(Millis)> wait)
-      : parts_(parts), plan_(plan), tell_(std::move(tell)), wait_(std::move(wait)) {}
-
-  // No copy can be chosen before every node has shown what it has: a newer one would come too late.
-  StatusOr<KeepWritesResponse> Run() {
-    std::vector<RetainedContents> contents;
-    for (size_t node = 0; node < plan_.sources.size(); ++node) {
-      DROVER_RETURN_IF_ERROR(
-          Annotate(ReadContents(node, &contents.emplace_back()),
-                   "the retained data of " + plan_.sources[node].name + " cannot be read"));
-    }
-    std::map<std::string, ChangedIndex> changes = ChooseShards(plan_.marks, contents);
-    for (auto& [name, changed] : changes) {
-      if (changed.is_system || plan_.HasFinished(name)) changed.shards.clear();
-      if (plan_.HasFinished(name)) continue;
-      KeptIndex& result = results_[name];
-      result.set_name(name);
-      result.set_is_system(changed.is_system);
-      result.set_was_deleted(changed.is_deleted);
-      if (!result.is_system()) result.set_reason(changed.gap);
-    }
-    // The last node is still open.
-    for (size_t node = plan_.sources.size(); node-- > 0;) {
-      for (const auto& [name, changed] : changes) {
-        for (const ChangedShard& shard : changed.shards) {
-          if (shard.node == node) KeepShard(name, shard);
-          DROVER_RETURN_IF_ERROR(stop_);
-        }
-      }
-    }
-    node_.reset();
-    return Conclude();
-  }
-
- private:
-  Status Open(size_t node) {
-    const RetainedSource& source = plan_.sources[node];
-    if (node_ != nullptr && open_node_ == node) return OkStatus();
-    node_.reset();
-    open_node_ = node;
-    tell_("Starting a temporary node on a copy of the retained data of " + source.name);
-    auto started = std::make_unique<RetainedNode>(parts_, source, wait_);
-    DROVER_RETURN_IF_ERROR(started->Start());
-    node_ = std::move(started);
-    return OkStatus();
-  }
-
-  Status ReadContents(size_t node, RetainedContents* contents) {
-    DROVER_RETURN_IF_ERROR(Open(node));
-    DROVER_ASSIGN_OR_RETURN(
-        contents->marks,
-        ReadWriteMarks(node_->client(), opensearch::Checkpoint::kLocal, &contents->started));
-    DROVER_ASSIGN_OR_RETURN(
-        const nlohmann::json state,
-        AskJson(node_->client(),
-                {.path = "/_cluster/state/metadata?filter_path=metadata.index-graveyard"}));
-    for (const nlohmann::json& one : At(state, {"metadata", "index-graveyard", "tombstones"}))
-      contents->deleted.insert(opensearch::Text(At(one, {"index", "index_uuid"})));
-    return OkStatus();
-  }
-
-  Status CheckDisks() {
-    DROVER_ASSIGN_OR_RETURN(
-        const nlohmann::json stats,
-        AskJson(*plan_.live,
-                {.path = "/_nodes/data:true/stats/fs?filter_path=nodes.*.name,nodes.*.fs.total"}));
-    for (const nlohmann::json& node : At(stats, {"nodes"})) {
-      const double total = opensearch::Number(At(node, {"fs", "total", "total_in_bytes"}));
-      // The margin is what can be written until the next check.
-      const double margin = std::min(total / 50, static_cast<double>(1 << 30));
-      if (plan_.watermark.IsReached(
-              total, opensearch::Number(At(node, {"fs", "total", "available_in_bytes"})) - margin))
-        return FailedPrecondition("the disk of " + opensearch::Text(At(node, {"name"})) +
-                                  " is near its high watermark; free space there");
-    }
-    return OkStatus();
-  }
-
-  Status GoOn(const KeptIndex& result, Millis delay) {
-    stop_ = wait_(delay);
-    const auto now = std::chrono::steady_clock::now();
-    if (!stop_.ok() || now < next_check_) return stop_;
-    node_->KeepAlive();
-    const uint64_t done = HandledDocuments(result) + result.deleted();
-    tell_("Copying the writes to " + result.name() +
-          (done == 0 ? "" : ": " + std::to_string(done) + " so far"));
-    DROVER_RETURN_IF_ERROR(CheckDisks());
-    next_check_ = now + kCheckInterval;
-    return OkStatus();
-  }
-
-  Status CopyChanges(const std::string& name, const ChangedShard& shard, KeptIndex* result) {
-    ShardCopyOrder order{
-        .index = {},
-        .target = {},
-        .shard = shard.shard,
-        .marks = {shard.backup, shard.retained, plan_.writes.restored.Of(name, shard.shard)},
-        .go_on = [this, result](Millis delay) { return GoOn(*result, delay); }};
-    DROVER_ASSIGN_OR_RETURN(order.index, OpenForReading(node_->client(), name));
-    const auto backup = plan_.marks.indexes.find(name);
-    DROVER_ASSIGN_OR_RETURN(
-        order.target, PrepareTarget(*plan_.live, node_->client(), order.index,
-                                    backup == plan_.marks.indexes.end() ? nullptr : &backup->second,
-                                    plan_.version));
-    for (const std::string& why : order.target.omissions) NoteNotKept(why, 0, false, result);
-    targets_[name] = order.index.stream.empty() ? name : order.index.stream;
-    return CopyShard(std::bind_front(&RetainedNode::Access, node_.get()), plan_.live, order,
-                     result);
-  }
-
-  void KeepShard(const std::string& name, const ChangedShard& shard) {
-    KeptIndex& result = results_[name];
-    stop_ = Annotate(Open(shard.node),
-                     "the retained data of " + plan_.sources[shard.node].name + " cannot be read");
-    if (!stop_.ok()) return;
-    const uint64_t before = HandledDocuments(result);
-    const Status copied = CopyChanges(name, shard, &result);
-    if (copied.ok()) return;
-    const uint64_t changed =
-        CountChanged(node_->client(), name, shard.shard, shard.backup.operations)
-            .value_or(shard.retained.operations - shard.backup.operations);
-    NoteNotKept(copied, changed - std::min(changed, HandledDocuments(result) - before), &result);
-  }
-
-  KeepWritesResponse Conclude() {
-    std::map<std::string, uint64_t> own_deletions;
-    for (const auto& [name, target] : targets_) {
-      own_deletions[name] = results_[name].deleted();
-      plan_.live->Call({.method = "POST", .path = "/" + opensearch::Escape(target) + "/_refresh"})
-          .IgnoreError();
-    }
-    const auto with_deletions = IndexesWithDeletions(*plan_.live, plan_.marks, own_deletions);
-    KeepWritesResponse ending = plan_.shown;
-    ending.clear_notes();
-    ending.set_is_complete(true);
-    for (auto& [name, result] : results_) {
-      result.set_may_undo_deletions(result.created() > 0 &&
-                                    (!with_deletions.ok() || with_deletions->contains(name)));
-      if (!result.reason().empty()) ending.set_is_complete(false);
-      *ending.add_indexes() = result;
-    }
-    return ending;
-  }
-
-  const Parts& parts_;
-  const KeepPlan& plan_;
-  const std::function<void(const std::string&)> tell_;
-  const std::function<Status(Millis)> wait_;
-  std::unique_ptr<RetainedNode> node_;
-  size_t open_node_ = 0;
-  std::map<std::string, KeptIndex> results_;
-  std::map<std::string, std::string> targets_;  // by retained index: that index, or its data stream
-  std::chrono::steady_clock::time_point next_check_;
-  Status stop_;  // why no further shard is copied
-};
 
 rollout::Record EventOfKeptWrites(const KeepWritesResponse& ending, const std::string& cluster,
                                   const std::string& by, const std::vector<std::string>& whole) {
@@ -208,15 +37,14 @@ rollout::Record EventOfKeptWrites(const KeepWritesResponse& ending, const std::s
 
 rollout::WritesUpdated UpdateAfter(const KeepPlan& plan, const KeepWritesResponse& ending,
                                    const std::string& by) {
-  rollout::WritesUpdated update{ending.is_complete() ? rollout::WritesState::kKept
-                                                     : plan.writes.state};
-  for (const KeptIndex& index : ending.indexes()) {
-    index.reason().empty() ? update.copy.finished.push_back(index.name())
-                           : update.copy.problems.push_back(index.name() + ": " + index.reason());
+  rollout::WritesUpdated update{
+      ending.is_complete() ? rollout::WritesState::kKept : plan.writes.state,
+      ResultOfMerge(plan.writes.copy, ending)};
+  std::vector<std::string> whole;
+  for (const control::v1::KeptIndex& index : ending.indexes()) {
+    if (index.reason().empty()) whole.push_back(index.name());
   }
-  update.copy.is_final = std::ranges::none_of(ending.indexes(), &KeptIndex::can_retry);
-  update.record = EventOfKeptWrites(ending, plan.cluster, by, update.copy.finished);
-  std::ranges::copy(plan.writes.copy.finished, std::back_inserter(update.copy.finished));
+  update.record = EventOfKeptWrites(ending, plan.cluster, by, whole);
   return update;
 }
 
@@ -282,7 +110,13 @@ class KeepingSource final : public Source<KeepWritesResponse> {
                  ? Aborted("the copy was interrupted")
                  : OkStatus();
     };
-    return WriteKeeper(parts, plan_, tell, wait).Run();
+    tell("Starting a temporary node on a copy of the retained data");
+    RetainedCluster retained(parts, plan_.sources, wait);
+    return MergeWrites(plan_, retained, wait,
+                       [&tell](const std::string& index, uint64_t done, uint64_t /*total*/) {
+                         tell("Copying the writes to " + index +
+                              (done == 0 ? "" : ": " + std::to_string(done) + " so far"));
+                       });
   } catch (const std::exception&) {
     // Its text could quote a document.
     return Internal("an answer of OpenSearch had an unexpected form");

@@ -4,7 +4,11 @@
 
 #include <string>
 
+#include <algorithm>
+#include <map>
+#include <vector>
 #include "controller/opensearch/documents/bulk_writer.h"
+#include "controller/rollout/retained_writes.h"
 #include "drover/control/v1/index.pb.h"
 
 namespace drover::jobs {
@@ -24,6 +28,24 @@ inline void NoteNotKept(const std::string& why, uint64_t documents, bool can_ret
 
 inline void NoteNotKept(const Status& error, uint64_t documents, control::v1::KeptIndex* index) {
   NoteNotKept(Message(error), documents, error.code() != StatusCode::kUnimplemented, index);
+}
+
+// By the name of an index, or of another object of the cluster.
+using KeptIndexes = std::map<std::string, control::v1::KeptIndex>;
+
+// Adds what a copy has done to what earlier ones have.
+inline void AddToResult(const control::v1::KeptIndex& index, rollout::CopyResult* copy) {
+  copy->copied += index.created() + index.updated();
+  copy->deleted += index.deleted();
+  std::vector<std::string>& names = index.is_system() ? copy->of_plugins : copy->finished;
+  if (!index.can_retry() && std::ranges::count(names, index.name()) == 0)
+    names.push_back(index.name());
+  copy->is_final = copy->is_final && !index.can_retry();
+  if (index.reason().empty()) return;
+  const std::string count = " (" + std::to_string(index.not_kept()) +
+                            (index.not_kept() == 1 ? " document)" : " documents)");
+  copy->problems.push_back(index.name() + ": " + index.reason() +
+                           (index.not_kept() > 0 ? count : ""));
 }
 
 // The owner can lift a block, open an index or allow larger requests, but change no mapping.

@@ -2,14 +2,18 @@
 
 #include <utility>
 
+#include <re2/re2.h>
+#include <map>
 #include "common/base/log.h"
+#include "common/base/words.h"
 #include "common/health/node_log.h"
 #include "controller/jobs/temporary_node/confirmed_node.h"
 #include "controller/jobs/temporary_node/node_recovery.h"
 #include "controller/model/display_name.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
-#include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::jobs {
 namespace {
@@ -43,21 +47,29 @@ Status LiftMetadataBlocks(opensearch::RestClient& node) {
   return OkStatus();
 }
 
-}  // namespace
+// What the plans say of a node, because it may be down.
+rollout::NodeView NodeOfPlan(const rollout::PlannedMember& member) {
+  rollout::NodeView node;
+  node.roles = member.roles;
+  node.settings["path.home"] = member.home;
+  node.plugins.emplace();
+  for (const auto* names : {&member.baseline.plugins, &member.needed_plugins}) {
+    for (const std::string& name : *names) node.plugins->emplace(name, "");
+  }
+  return node;
+}
 
-StatusOr<RetainedSource> PlanRetainedSource(const rollout::Plan& revert,
-                                            const rollout::PlannedMember& member,
-                                            const rollout::Match& match,
-                                            const rollout::ClusterObservation& cluster) {
-  if (match.node == nullptr || match.service == nullptr)
-    return FailedPrecondition(member.name + " is not in the cluster");
+// `member` is a node in the plan of a revert.
+RetainedSource PlanRetainedSource(const rollout::Plan& revert, const rollout::PlannedMember& member,
+                                  const rollout::Watermark& watermark) {
+  const rollout::NodeView node = NodeOfPlan(member);
   rollout::TemporaryNodePlan plan;
   plan.project = member.project;
   plan.service = member.service;
   plan.image = member.to_image;
-  plan.data_paths = rollout::DataPaths(*match.service, match.node);
-  plan.left_out_mounts = match.node->repo_paths;
-  plan.watermark = rollout::WatermarkOf(cluster);
+  plan.data_paths = {member.data_path};
+  plan.left_out_mounts = member.repo_paths;
+  plan.watermark = watermark;
   const bool is_alone = revert.members.size() == 1;
   if (!is_alone) {
     for (const char* name :
@@ -72,13 +84,47 @@ StatusOr<RetainedSource> PlanRetainedSource(const rollout::Plan& revert,
   }
   // The same in each run, so that one replaces what an interrupted one has left.
   const std::string id = "writes" + revert.undo->reverts;
-  rollout::AddCommonSettings(id, *match.node, &plan);
+  rollout::AddCommonSettings(id, node, &plan);
   RetainedSource source{rollout::DisplayName(revert.spec, member.name, member.host, member.service),
                         member.host, id, OrderOf(plan, /*full_copy=*/true)};
   source.order.no_network = true;
   source.order.copy->retained = revert.undo->copies;
-  if (!is_alone) source.order.copy->bootstrap_home = rollout::HomeOrDefault(*match.node);
+  if (!is_alone) source.order.copy->bootstrap_home = rollout::HomeOrDefault(node);
   return source;
+}
+
+}  // namespace
+
+StatusOr<std::vector<RetainedSource>> PlanRetainedSources(const rollout::UpgradeHistory& history,
+                                                          const rollout::Rollout& rollback,
+                                                          const rollout::Watermark& watermark) {
+  const std::string& undone = rollback.plan->undo->rollout;
+  const rollout::Rollout* upgrade = history.Find(undone);
+  if (upgrade == nullptr) return NotFound("there is no record of upgrade " + undone);
+  std::map<std::string, std::optional<RetainedSource>> by_node;
+  for (const rollout::Rollout& attempt : history.rollouts()) {
+    if (attempt.created_at > rollback.created_at || !attempt.plan->ChangesVersion() ||
+        !NewImageRan(attempt))
+      continue;
+    if (!HasReplacedData(attempt) || attempt.plan->undo->rollout != undone) break;
+    if (!attempt.plan->StopsAll()) continue;
+    const rollout::Plan revert = DraftRevert(PlanId(), attempt, *upgrade, rollback.plan->spec);
+    for (size_t i = 0; i < attempt.members.size(); ++i) {
+      if (attempt.members[i].aside.empty()) continue;
+      const auto& member = *std::ranges::find(revert.members, attempt.plan->members[i].name,
+                                              &rollout::PlannedMember::name);
+      const bool has_shards =
+          !member.had_no_data && (member.roles.empty() || NodeOfPlan(member).HoldsData());
+      by_node[member.name] =
+          has_shards ? std::optional(PlanRetainedSource(revert, member, watermark)) : std::nullopt;
+    }
+  }
+  std::vector<RetainedSource> sources;
+  for (const auto& [name, source] : by_node) {
+    if (source) sources.push_back(*source);
+  }
+  if (sources.empty()) return FailedPrecondition("no node had any data before the rollback");
+  return sources;
 }
 
 RetainedNode::RetainedNode(const Parts& parts, RetainedSource source,
@@ -102,6 +148,8 @@ Status RetainedNode::Bootstrap(const std::function<Status(Millis)>& wait,
     DROVER_RETURN_IF_ERROR(wait(kStartPoll));
     DROVER_ASSIGN_OR_RETURN(view, host_->Look());
   }
+  RE2::PartialMatch(Joined(view.log, "\n"), R"(\(term, version\) pair is \((\d+), (\d+)\))",
+                    &state_version_.first, &state_version_.second);
   order->copy->bootstrap_home.clear();
   ++order->round;
   return view.error.ok() && view.exit_code == 0 ? OkStatus() : WhyEnded(view);

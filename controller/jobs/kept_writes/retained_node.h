@@ -6,10 +6,12 @@
 #include <memory>
 #include <string>
 
+#include <utility>
+#include <vector>
 #include "controller/jobs/parts.h"
 #include "controller/jobs/temporary_node/rehearsal_host.h"
 #include "controller/opensearch/http/rest_client.h"
-#include "controller/rollout/planning/match.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::jobs {
 
@@ -18,11 +20,10 @@ struct RetainedSource {
   fleet::RehearsalOrder order;
 };
 
-// `member` is the node in the plan of a revert, and `match` the same one in the restored cluster.
-StatusOr<RetainedSource> PlanRetainedSource(const rollout::Plan& revert,
-                                            const rollout::PlannedMember& member,
-                                            const rollout::Match& match,
-                                            const rollout::ClusterObservation& cluster);
+// The data nodes whose data `rollback`, or an earlier attempt in `history`, has retained first.
+StatusOr<std::vector<RetainedSource>> PlanRetainedSources(const rollout::UpgradeHistory& history,
+                                                          const rollout::Rollout& rollback,
+                                                          const rollout::Watermark& watermark);
 
 class RetainedNode {
  public:
@@ -37,9 +38,9 @@ class RetainedNode {
   Status Start();
   // As NodeAccess. A document that is too large for its heap ends the node.
   StatusOr<std::shared_ptr<opensearch::RestClient>> Access(bool has_failed);
-  // The host removes a node that is not used for some time.
-  void KeepAlive() { host_->Look().IgnoreError(); }
 
+  // The term and the version of its cluster state, if it was one node of several.
+  [[nodiscard]] std::pair<uint64_t, uint64_t> state_version() const { return state_version_; }
   opensearch::RestClient& client() { return *client_; }
 
  private:
@@ -51,6 +52,7 @@ class RetainedNode {
   const std::shared_ptr<RehearsalHost> host_;
   std::shared_ptr<opensearch::RestClient> client_;
   int restarts_ = 0;
+  std::pair<uint64_t, uint64_t> state_version_;
 };
 
 }  // namespace drover::jobs

@@ -14,19 +14,14 @@ ChangedIndex ChangesOf(const std::string& name, const rollout::IndexMarks& index
                        const std::vector<RetainedContents>& nodes) {
   ChangedIndex changed{.is_system = IsSystemIndex(name, index)};
   for (size_t shard = 0; shard < index.shards.size(); ++shard) {
-    std::optional<std::tuple<uint64_t, uint64_t, size_t>> newest;  // term, operations, node
-    for (size_t node = 0; node < nodes.size(); ++node) {
-      if (!nodes[node].started.contains({name, shard})) continue;
-      const rollout::IndexMarks& own = nodes[node].marks.indexes.at(name);
-      if (own.uuid == index.uuid)
-        newest = std::max(newest, std::optional(std::tuple(own.shards[shard].term,
-                                                           own.shards[shard].operations, node)));
-    }
+    const std::optional<size_t> newest = NewestCopy(nodes, {name, shard}, index.uuid);
     const rollout::ShardMark mark =
         before == nullptr ? rollout::ShardMark() : before->shards.at(shard);
-    const auto [term, operations, node] = newest.value_or(std::tuple(0, 0, 0));
+    const size_t node = newest.value_or(0);
     const rollout::ShardMark retained = nodes[node].marks.Of(name, shard);
+    const uint64_t operations = retained.operations;
     if (newest && !mark.history.empty() && retained.history != mark.history) {
+      changed.is_rewound = true;
       changed.gap = "it was restored from a snapshot after the backup, or its shard " +
                     std::to_string(shard) + " was given an empty or outdated primary";
     } else if (!newest || operations < mark.operations) {
@@ -39,6 +34,19 @@ ChangedIndex ChangesOf(const std::string& name, const rollout::IndexMarks& index
 }
 
 }  // namespace
+
+std::optional<size_t> NewestCopy(const std::vector<RetainedContents>& nodes,
+                                 const opensearch::ShardOfIndex& shard, const std::string& uuid) {
+  std::optional<std::tuple<uint64_t, uint64_t, size_t>> newest;  // term, operations, node
+  for (size_t node = 0; node < nodes.size(); ++node) {
+    if (!nodes[node].started.contains(shard)) continue;
+    const rollout::IndexMarks& own = nodes[node].marks.indexes.at(shard.first);
+    if (own.uuid != uuid) continue;
+    const rollout::ShardMark& mark = own.shards[shard.second];
+    newest = std::max(newest, std::optional(std::tuple(mark.term, mark.operations, node)));
+  }
+  return newest ? std::optional(std::get<2>(*newest)) : std::nullopt;
+}
 
 std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& backup,
                                                  const std::vector<RetainedContents>& nodes) {

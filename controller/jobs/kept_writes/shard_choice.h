@@ -7,15 +7,21 @@
 #include <string>
 #include <vector>
 
+#include <optional>
 #include "controller/opensearch/write_marks.h"
 
 namespace drover::jobs {
+
+struct ShardSize {
+  uint64_t documents = 0, bytes = 0;  // with nested documents
+};
 
 // What one node's retained data has. A node that stopped early has an older state.
 struct RetainedContents {
   rollout::WriteMarks marks;
   std::set<opensearch::ShardOfIndex> started;
   std::set<std::string> deleted;  // the UUIDs in its index graveyard
+  std::map<opensearch::ShardOfIndex, ShardSize> sizes = {};
 };
 
 struct ChangedShard {
@@ -27,8 +33,13 @@ struct ChangedIndex {
   std::vector<ChangedShard> shards = {};
   std::string gap = {};  // why some of its changes are unknown
   bool is_deleted = false;
-  bool is_system = false;  // it belongs to its version, and is not copied
+  bool is_system = false;   // it belongs to its version, and is not copied
+  bool is_rewound = false;  // its history is no longer that of the backup
 };
+
+// The node with the newest copy of the shard of that index; no value if none has one.
+std::optional<size_t> NewestCopy(const std::vector<RetainedContents>& nodes,
+                                 const opensearch::ShardOfIndex& shard, const std::string& uuid);
 
 // By name; an index without changes is left out. Of equal copies, it takes that of the later node.
 std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& backup,

@@ -143,6 +143,9 @@ class ShardCopier {
         if (wanted == open->end() || !stored || stored->source != wanted->second->source) continue;
         open->erase(wanted);
         result_.set_present(result_.present() + 1);
+        if (order_.copied_before != nullptr &&
+            (!IsInRestoredIndex(*stored) || stored->sequence >= order_.marks.EndOfBackup()))
+          ++*order_.copied_before;
       }
       split = present.size() / 2;
       if (found.status().code() != StatusCode::kFailedPrecondition || split == 0) return;

@@ -17,6 +17,7 @@ struct ShardCopyOrder {
   ShardMarks marks;
   // Is called before each write, also to wait for `delay`. An error ends the copy.
   std::function<Status(Millis delay)> go_on;
+  uint64_t* copied_before = nullptr;  // if set, it counts the documents of an earlier call
 };
 
 // Adds to the counts of `result`, also if it fails. It may be repeated at any point. It changes or

@@ -6,26 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "controller/jobs/kept_writes/index_definition.h"
 #include "controller/model/version.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/rollout/planning/inventory.h"
 
 namespace drover::jobs {
-
-struct IndexDefinition {
-  std::string name, stream;  // the latter is empty unless it backs a data stream
-  nlohmann::json settings;   // flat
-  nlohmann::json mappings, aliases;
-};
-
-// NOT_FOUND if no index has that name.
-StatusOr<IndexDefinition> ReadDefinition(opensearch::RestClient& client, const std::string& index);
-
-// The same on a temporary node, where it also opens the index and lifts what blocks reads.
-StatusOr<IndexDefinition> OpenForReading(opensearch::RestClient& node, const std::string& index);
-
-// Why a copy of its documents would not be exact; empty if it would.
-StatusOr<std::string> WhyNotExact(opensearch::RestClient& client, const IndexDefinition& index);
 
 struct TargetIndex {
   bool is_restored = false;      // the index of that name is the retained one, as the backup had it

@@ -24,13 +24,28 @@ std::unique_ptr<CurlLane> EndpointConnections::TakeLane() {
 
 void EndpointConnections::RunOn(CurlLane& lane, const ConnectionSettings& settings,
                                 std::vector<Transfer>& transfers) {
-  if (tunnels_ != nullptr && rollout::UsesAgents(spec_))
-    return RunThroughAgents(*tunnels_, spec_, lane, settings, answer_limit_, transfers);
-  // Without an agent, the other scheme can only be HTTPS.
+  // A cluster has both kinds only while a rollback has closed it.
+  std::vector<bool> is_routed;
+  std::vector<Transfer> routed, direct;
   for (Transfer& transfer : transfers) {
-    if (transfer.other_scheme) transfer.url.replace(0, transfer.url.find(':'), "https");
+    const bool routes =
+        tunnels_ != nullptr && transfer.url.starts_with(rollout::kAgentSchemePrefix);
+    // Without an agent, the other scheme can only be HTTPS.
+    if (!routes && transfer.other_scheme) transfer.url.replace(0, transfer.url.find(':'), "https");
+    is_routed.push_back(routes);
+    (routes ? routed : direct).push_back(std::move(transfer));
   }
-  lane.Run(settings, answer_limit_, transfers);
+  if (!routed.empty()) RunThroughAgents(*tunnels_, spec_, lane, settings, answer_limit_, routed);
+  if (!direct.empty()) lane.Run(settings, answer_limit_, direct);
+  auto next_routed = routed.begin(), next_direct = direct.begin();
+  for (size_t i = 0; i < transfers.size(); ++i)
+    transfers[i] = std::move(is_routed[i] ? *next_routed++ : *next_direct++);
+}
+
+// A proxy in front of a closed node may have ended TLS.
+bool EndpointConnections::MayTryOtherScheme(const Transfer& failed) const {
+  return MayBeOtherScheme(failed) && (rollout::MayUseOtherScheme(spec_) ||
+                                      rollout::IsClosedEndpoint(spec_.endpoints[failed.endpoint]));
 }
 
 bool EndpointConnections::Repeat(CurlLane& lane, const ConnectionSettings& settings,
@@ -39,7 +54,7 @@ bool EndpointConnections::Repeat(CurlLane& lane, const ConnectionSettings& setti
   std::vector<Transfer> again = {unsent};
   // One broken connection does not mean that the node is down, and it may be the only endpoint.
   RunOn(lane, settings, again);
-  if (MayBeOtherScheme(again[0]) && rollout::MayUseOtherScheme(spec_)) {
+  if (MayTryOtherScheme(again[0])) {
     unsent.other_scheme = !unsent.other_scheme;
     again = {unsent};
     RunOn(lane, settings, again);
@@ -57,8 +72,7 @@ void EndpointConnections::Run(const ConnectionSettings& settings,
   const std::vector<Transfer> unsent = transfers;
   RunOn(*lane, settings, transfers);
   for (size_t i = 0; i < transfers.size() && std::ranges::none_of(transfers, EndsRun); ++i) {
-    const bool may_pass = WasCutOff(transfers[i]) ||
-                          (MayBeOtherScheme(transfers[i]) && rollout::MayUseOtherScheme(spec_));
+    const bool may_pass = WasCutOff(transfers[i]) || MayTryOtherScheme(transfers[i]);
     if (unsent[i].method != "GET" || unsent[i].fresh_connection || !may_pass) continue;
     if (!Repeat(*lane, settings, unsent[i], &transfers[i])) break;
   }

@@ -36,6 +36,7 @@ class EndpointConnections {
  private:
   std::unique_ptr<CurlLane> TakeLane();
   void RunOn(CurlLane& lane, const ConnectionSettings& settings, std::vector<Transfer>& transfers);
+  [[nodiscard]] bool MayTryOtherScheme(const Transfer& failed) const;
   // False if it has no answer again.
   bool Repeat(CurlLane& lane, const ConnectionSettings& settings, Transfer unsent,
               Transfer* result);

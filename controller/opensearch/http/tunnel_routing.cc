@@ -74,7 +74,8 @@ void RunThroughAgents(fleet::Tunnels& tunnels, const rollout::ClusterSpec& spec,
     copy.url = route.base_url + transfer.url.substr(spec.endpoints[transfer.endpoint].size());
     copy.unix_socket = route.listener->path();
     // With `scheme: http`, the agent is trusted with everything.
-    copy.trust_peer = spec.tls.trust_agent || (transfer.other_scheme && spec.tls.ca.empty());
+    copy.trust_peer = spec.tls.trust_agent || (transfer.other_scheme && spec.tls.ca.empty()) ||
+                      rollout::IsClosedEndpoint(spec.endpoints[transfer.endpoint]);
     // libcurl counts the TLS handshake, which waits for the tunnel, as connecting.
     copy.connect_timeout = std::min(copy.connect_timeout + tunnel::kOpenTimeout, copy.timeout);
     origins.push_back(&transfer);

@@ -12,7 +12,7 @@
 
 namespace drover::opensearch {
 
-// Like CurlLane::Run, for transfers to the endpoints of `spec`, which are all agent endpoints.
+// Like CurlLane::Run, for transfers to agent endpoints of `spec`.
 // libcurl connects to a Unix socket, so TLS runs from here to the node. A transfer whose tunnel did
 // not open gets the reason, and counts as not sent. Use `lane` for no other spec.
 void RunThroughAgents(fleet::Tunnels& tunnels, const rollout::ClusterSpec& spec, CurlLane& lane,

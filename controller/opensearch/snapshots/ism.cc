@@ -249,6 +249,13 @@ Status AttachIsmPolicy(RestClient& client, const std::string& index,
              : FailedPrecondition(DescribeIsmRefusal(batch, status));
 }
 
+StatusOr<IsmAssignments> ReadIsmAssignments(RestClient& client) {
+  DROVER_ASSIGN_OR_RETURN(
+      const std::vector<json> documents,
+      ReadIsmDocuments(client, rollout::kIsmIndex, {{"match_all", json::object()}}));
+  return ParseIsmDocuments(documents);
+}
+
 StatusOr<IsmAssignments> ReadIsmAssignments(RestClient& client,
                                             const rollout::SnapshotView& snapshot) {
   if (std::ranges::count(snapshot.indices, std::string(rollout::kIsmIndex)) == 0) {

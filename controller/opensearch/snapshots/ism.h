@@ -37,6 +37,9 @@ StatusOr<std::optional<IsmAssignment>> ReadIsmAssignment(RestClient& client,
 Status AttachIsmPolicy(RestClient& client, const std::string& index,
                        const IsmAssignment& assignment);
 
+// Those that ISM's own index has now. The Security plugin may hide it.
+StatusOr<IsmAssignments> ReadIsmAssignments(RestClient& client);
+
 // See ClusterApi.
 StatusOr<IsmAssignments> ReadIsmAssignments(RestClient& client,
                                             const rollout::SnapshotView& snapshot);

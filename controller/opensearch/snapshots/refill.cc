@@ -10,7 +10,6 @@
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/opensearch/snapshots/repositories.h"
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/planning/snapshots/write_hold.h"
 
 namespace drover::opensearch {
 namespace {
@@ -38,22 +37,13 @@ void Erase(const std::vector<std::string>& names, rollout::ClusterObservation* c
   });
 }
 
-// Saves the documents of these indexes of clients, and takes the indexes out of the cluster.
-Status ClearTheWay(ClusterApi& api, const rollout::SnapshotView& snapshot,
-                   const std::vector<std::string>& names, rollout::ClusterObservation* cluster) {
-  Erase(names, cluster);
-  return names.empty() ? OkStatus() : api.SaveWrites(snapshot.name, names);
-}
-
-StatusOr<std::vector<std::string>> NewIndexesForTemplates(
-    ClusterApi& api, const rollout::SnapshotView& snapshot,
-    const rollout::ClusterObservation& cluster) {
-  std::vector<std::string> names;
-  for (const rollout::IndexView& index : cluster.indices) {
-    if (rollout::IsClientsNewIndex(index, snapshot)) names.push_back(index.name);
-  }
-  if (names.empty()) return names;
-  return api.IndexesForTemplates(names);
+// Of indexes that clients have created, because the owner has opened the cluster too early.
+Status RefuseIfInTheWay(const std::vector<std::string>& names) {
+  if (names.empty()) return OkStatus();
+  return FailedPrecondition(
+      "clients have reached the empty cluster, and have created index " + Joined(names, ", ") +
+      ", which is in the way of the restore. Pause the rollback and repeat it with --tier 3, which "
+      "closes the cluster and retains those documents; or delete them");
 }
 
 // A refusal is not waited for: RestoreMetadata reports it.
@@ -126,12 +116,7 @@ Status RestoreGroup(ClusterApi& api, const rollout::RestoreSnapshot& order) {
   // The first group had the security index. Its users should not wait for all the data.
   if (request.is_admin && !order.global_state && !order.rest) api.ReloadSecurity().IgnoreError();
   rollout::Refill refill = rollout::PlanRefill(order, snapshot, cluster, request.is_admin);
-  DROVER_RETURN_IF_ERROR(ClearTheWay(api, snapshot, refill.in_the_way, &cluster));
-  // The first group has restored the templates.
-  if (order.rest && !order.global_state) {
-    DROVER_ASSIGN_OR_RETURN(const auto untemplated, NewIndexesForTemplates(api, snapshot, cluster));
-    DROVER_RETURN_IF_ERROR(ClearTheWay(api, snapshot, untemplated, &cluster));
-  }
+  DROVER_RETURN_IF_ERROR(RefuseIfInTheWay(refill.in_the_way));
   request.indices = std::move(refill.indices);
   request.state_only = request.indices.empty();
   if (request.state_only && !request.global_state) return OkStatus();
@@ -157,7 +142,7 @@ Status RestoreGroup(ClusterApi& api, const rollout::RestoreSnapshot& order) {
     for (const std::string& name : IndexesInPlaceOfAliases(status, snapshot, cluster))
       (rollout::IsUserIndex(name) ? of_clients : of_plugins).push_back(name);
     if (of_clients.empty() && of_plugins.empty()) break;
-    DROVER_RETURN_IF_ERROR(ClearTheWay(api, snapshot, of_clients, &cluster));
+    DROVER_RETURN_IF_ERROR(RefuseIfInTheWay(of_clients));
     DROVER_RETURN_IF_ERROR(DeleteAll(api, of_plugins));
     status = begin();
   }
@@ -183,16 +168,13 @@ Status TryRequest(ClusterApi& api, const rollout::SnapshotView& snapshot,
 Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order) {
   DROVER_RETURN_IF_ERROR(RestoreGroup(api, order));
   // After the last group the nodes count as recovered, and hooks return them to the load balancer.
-  if (!order.rest) return OkStatus();
-  DROVER_RETURN_IF_ERROR(RequireSecurityUp(api));
-  return api.AwaitHeldWrites();
+  return order.rest ? RequireSecurityUp(api) : OkStatus();
 }
 
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                                    const rollout::RestoreMetadata& order,
                                                    const std::string& repository,
-                                                   const std::string& snapshot,
-                                                   const rollout::WriteMarks& marks) {
+                                                   const std::string& snapshot) {
   std::vector<std::string> sentences;
   const auto note = [&sentences](const std::string& what, const Status& status) {
     if (status.code() == StatusCode::kUnavailable) return status;
@@ -215,9 +197,6 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
         note_all("the search for placeholder indexes failed", api.RemovePlaceholders()));
     DROVER_RETURN_IF_ERROR(note_all("the check of rolled-over aliases failed",
                                     api.RestoreWriteAliases(repository, snapshot)));
-    DROVER_RETURN_IF_ERROR(note_all("what clients wrote before the restore stays in the index " +
-                                        rollout::SavedWritesIndex(snapshot),
-                                    api.WriteSavedWrites(snapshot, marks)));
   }
   for (const rollout::RepositorySpec& one : order.repositories) {
     DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",

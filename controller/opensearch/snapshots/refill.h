@@ -8,7 +8,7 @@
 namespace drover::opensearch {
 
 // Begins to restore what the order means for the cluster as it is (rollout::PlanRefill), after what
-// plugins of the new cluster have made in its place was deleted, and what clients have was saved.
+// plugins of the new cluster have made in its place was deleted.
 // The global state comes whether or not an index is missing. May be called again for the same
 // order, whatever became of the first call. FAILED_PRECONDITION names what stands in the way, for
 // an operator to take away. The last order returns UNAVAILABLE until users can log in.
@@ -20,8 +20,7 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                                    const rollout::RestoreMetadata& order,
                                                    const std::string& repository,
-                                                   const std::string& snapshot,
-                                                   const rollout::WriteMarks& marks = {});
+                                                   const std::string& snapshot);
 
 // Has the running cluster check the requests that would restore the whole snapshot, or those of
 // them that Drover's user may send. Changes nothing. FAILED_PRECONDITION: the snapshot is

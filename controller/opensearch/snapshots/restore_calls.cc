@@ -10,7 +10,6 @@
 #include "controller/opensearch/parse/parse_cluster.h"
 #include "controller/opensearch/snapshots/data_streams.h"
 #include "controller/opensearch/snapshots/ism.h"
-#include "controller/opensearch/snapshots/saved_writes.h"
 
 namespace drover::opensearch {
 namespace {
@@ -186,10 +185,8 @@ Status RestoreRolledOver(RestClient& client, const std::string& stream, bool unm
   rollout::RestorePlan own{rest->snapshot, rest->repository, rest->version, "", {}, {}};
   own.streams = {stream};
   for (const std::string& name : backing) own.indices.push_back({name, name});
-  DROVER_RETURN_IF_ERROR(WithIndexCreation(client, [&] {
-    return RestoreWithPlaceholders(client, stream, backing,
-                                   [&] { return SendRestore(client, own, false, unmanaged); });
-  }));
+  DROVER_RETURN_IF_ERROR(RestoreWithPlaceholders(
+      client, stream, backing, [&] { return SendRestore(client, own, false, unmanaged); }));
   for (const rollout::RestoredIndex& index : own.indices) std::erase(rest->indices, index);
   return OkStatus();
 }

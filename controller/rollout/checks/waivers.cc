@@ -25,7 +25,8 @@ const Check* CheckNamed(const std::string& id) {
 Status CheckWaiver(const Waiver& waiver) {
   static constexpr Check kUnlisted{};
   const bool is_unlisted = waiver.check == kTrialCheck || waiver.check == "B10" ||
-                           waiver.check == kOnlyImageCheck || waiver.check == kProvenReturnCheck;
+                           waiver.check == "B13" || waiver.check == kOnlyImageCheck ||
+                           waiver.check == kProvenReturnCheck;
   const Check* check = is_unlisted ? &kUnlisted : CheckNamed(waiver.check);
   if (check == nullptr) {
     return InvalidArgument("there is no check " + waiver.check +

@@ -16,7 +16,9 @@
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/repair/repair_steps.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/late_count.h"
+#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/unmoved_data.h"
@@ -74,7 +76,11 @@ bool ShowsDataToReplace(const Engine& e, const World& world) {
 // Clients may have written while the rollback waited: then the plan's promise does not hold.
 RuleVerdict LosesNoMoreThanPlanned(const StopGate& gate) {
   const Engine& e = gate.e;
-  if (!ShowsDataToReplace(e, gate.world)) return verdict::Pass{};
+  if (!ShowsDataToReplace(e, gate.world) || e.plan().undo->keeps_writes) return verdict::Pass{};
+  if (e.plan().Reverts() && gate.world.cluster_error.empty()) {
+    const CheckResult loss = CheckRevertLoss(e.plan(), gate.world);
+    if (loss.verdict == Verdict::kBlock) return verdict::Pause{loss.evidence + "; " + loss.remedy};
+  }
   const auto was_stopped = [](const MemberState& m) { return m.operated_at.has_value(); };
   if (AwaitsCountOfWrites(e.plan(), gate.world) && std::ranges::none_of(e.r().members, was_stopped))
     return verdict::Wait{{"the writes since the backup cannot be counted now"}};
@@ -85,6 +91,7 @@ RuleVerdict LosesNoMoreThanPlanned(const StopGate& gate) {
 }
 
 void RecordLoss(Engine& e, const StopGate& gate) {
+  DecideClosing(e, gate.world, ShowsDataToReplace(e, gate.world));
   const std::optional<Undo>& undo = e.plan().undo;
   if (!undo || !undo->operations || !gate.world.cluster_error.empty()) return;
   if (!ShowsDataToReplace(e, gate.world)) return;
@@ -254,11 +261,15 @@ std::string StandsBetween(const Rollout& rollout) {
     down = down || m.node.stopped();
   }
   const bool is_between = down && (changed || (rollout.plan->undo && !CanEndAsFound(rollout)));
-  if (!is_between && !LacksSnapshotData(rollout)) return "";
+  const bool lacks_data = LacksSnapshotData(rollout) || OwesOpeningOrCopy(rollout);
+  if (!is_between && !lacks_data) return "";
   const std::string id = rollout.id.str();
   std::string text =
       LacksSnapshotData(rollout)
           ? "the nodes run on empty volumes, and the snapshot has not been restored yet. "
+      : IsClosed(rollout) ? "search is down, because the nodes are still closed to clients. "
+      : lacks_data
+          ? "the writes since the backup are not copied yet. "
           : "the cluster is down between two versions, whose nodes would not form one cluster. ";
   if (rollout.phase != Phase::kPaused && rollout.phase != Phase::kRestoring) {
     return text + "To pause it, if it has a safe step before its end: " + printed::Pause(id);
@@ -266,7 +277,7 @@ std::string StandsBetween(const Rollout& rollout) {
   text += "To continue: " + printed::Resume(id);
   if (!rollout.plan->undo) text += "; or roll back: " + printed::RollbackOf(id);
   if (IsRevertible(rollout)) text += "; or return to the state before: " + printed::Revert(id);
-  if (LacksSnapshotData(rollout)) return text;
+  if (lacks_data) return text;
   if (rollout.plan->undo && !rollout.plan->snapshot.empty()) {
     text += "; or roll back to the snapshot: " + printed::RollbackOf(rollout.plan->undo->rollout) +
             " --tier 3";
@@ -291,8 +302,9 @@ void NoteOperationsBeforeStop(Engine& e, const World& world) {
 // node's counters but not the sequence numbers, so this holds only for the first run after the
 // backups. After a restore from the snapshot, the same difference gives the snapshot's operations.
 void NoteOperations(Engine& e, const World& world) {
-  const bool has_restored =
-      e.plan().undo && e.plan().undo->tier == 3 && !e.r().backups.operations();
+  const bool has_restored = e.plan().undo &&
+                            (e.plan().undo->tier == 3 || e.r().writes.closing != Closing::kNone) &&
+                            !e.r().backups.operations();
   if (!e.r().backups.CountClosed() && !has_restored) return;
   for (int i = 0; i < e.members(); ++i) {
     if (!IsStillTheRunThatWasOrdered(e, i, world)) return;

@@ -87,10 +87,10 @@ std::string DescribeNoReturn(const StopGate& gate) {
   if (e.plan().pauses_while_free) {
     const std::string obstacle = PresentRebuildObstacle(e, gate.world.cluster);
     return "the point of no return: " +
-           (obstacle.empty() ? "a rollback loses nothing now; once " + NamesOf(e, stopping) +
+           (obstacle.empty() ? "a rollback keeps search up now; once " + NamesOf(e, stopping) +
                                    (stopping.size() == 1 ? " is" : " are") + " upgraded, it"
                              : obstacle + ", so a rollback already") +
-           " needs " + backup + ", and loses the writes since";
+           " needs " + backup + ", and stops the cluster";
   }
   return "the point of no return: " + NamesOf(e, stopping) + " is the last to run " + old +
          "; once stopped, no node of " + old + " can join, and the only rollback is " + backup +

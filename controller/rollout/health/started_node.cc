@@ -68,7 +68,9 @@ health::Facts FactsOfStarted(const Engine& e, int i,
   facts.container = FactsOf(container, e.now());
   if (!container) return facts;
   if (container->started_at <= m.watch.retried_at) facts.container->restarts = 0;
-  facts.port_closed = e.planned(i).baseline.port_open && IsPortOpen(*container) == false;
+  facts.container->closed = false;  // as the rollout has ordered
+  facts.port_closed =
+      !container->closed && e.planned(i).baseline.port_open && IsPortOpen(*container) == false;
   // A node that somebody has restarted gets the time of another start.
   if (facts.had_joined &&
       container->started_at <= (m.watch.serving_since ? m.watch.serving_since : m.step_since))
@@ -90,7 +92,7 @@ health::Facts FactsOfStarted(const Engine& e, int i, const NodeObservation& seen
   facts.waited = e.now() - watch.silent_since.value_or(e.now());
   if (node == nullptr) return facts;
   const EndpointView* endpoint = seen.Endpoint(planned.baseline.endpoint);
-  if (endpoint != nullptr && !watch.endpoint_was_down &&
+  if (endpoint != nullptr && !watch.endpoint_was_down && !e.member(i).closed &&
       endpoint->fault != AccessFault::kAgentUnreachable)
     facts.endpoint_error = endpoint->error;
   // The cause can be the node's new settings, or Drover's own password.

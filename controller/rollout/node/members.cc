@@ -12,6 +12,7 @@
 #include "controller/rollout/polling.h"
 #include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/returning/saving.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 
 namespace drover::rollout {
@@ -116,10 +117,12 @@ void OrderUp(Engine& e, int i) {
   // Without a new image Compose keeps a container whose configuration it holds for the same.
   const bool recreate =
       e.plan().request.repair ? e.planned(i).recreates : !e.plan().ChangesVersion();
+  const bool closed = StartsClosed(e.r());
+  m.closed = m.closed || closed;
   // What it makes anew must not have been started by somebody else since the gate.
   e.Order(i, "up",
           UpService{e.planned(i).service, recreate, KeptOf(e, i, true), or_former, "",
-                    BackupToCheckAtStart(e, i)},
+                    BackupToCheckAtStart(e, i), closed},
           kUpLimit, recreate ? std::optional<Millis>(kGateHolds) : std::nullopt);
 }
 
@@ -171,6 +174,7 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
     SayFollowed(e, i, end);
     e.EndCell(i, Cell::kUp);
     e.EnterStep(i, MemberStep::kJoined);
+    PrepareCopy(e);
   }
 }
 
@@ -384,6 +388,7 @@ MemberStep StepAfterStop(const Engine& e, int i) {
   const bool changes = e.planned(i).volume != VolumeChange::kNone;
   if (changes && e.member(i).aside.empty()) return MemberStep::kCopy;
   if (OwesCopy(e, i) || OwesReturnBackup(e, i)) return MemberStep::kCopy;
+  if (e.member(i).closed && !e.member(i).node.file_uncertain()) return MemberStep::kUp;
   return StepBeforeUp(e);
 }
 

@@ -71,6 +71,10 @@ std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
   if (m.failure && m.failure->other_data) {
     return who + ": make its mount lead to the original data before you start it";
   }
+  if (m.closed) {
+    return who + " is closed to clients. To open it with the data that it has, run in project " +
+           planned.project + ": docker compose up -d --no-deps " + planned.service;
+  }
   if (m.node.stopped()) {
     return who + " may be down: check that its Compose file names " + image +
            ", then run in project " + planned.project + ": docker compose up -d --no-deps " +

@@ -12,6 +12,7 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/repair/restored_backup.h"
+#include "controller/rollout/rollback/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -165,7 +166,8 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
   std::vector<std::string> missing, changed, same, lines;
   std::map<std::string, std::vector<std::string>> unread;  // sections, by the reason
   for (const auto& [name, section] : now.sections) {
-    if (name == kSettingSection) continue;
+    const bool is_copied = name == kIndexSection || name == kMetadataSection;
+    if (name == kSettingSection || (is_copied && WasCopiedTo(e.r()))) continue;
     const SectionChanges changes = CompareSection(name, before, now);
     AppendAll(changes.missing, &missing);
     AppendAll(changes.changed, &changed);
@@ -175,7 +177,8 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
       same.push_back(name);
     }
   }
-  const std::vector<std::string> deleted = TakeDeleted(e.r(), world, before, &missing);
+  const std::vector<std::string> deleted =
+      WasCopiedTo(e.r()) ? std::vector<std::string>() : TakeDeleted(e.r(), world, before, &missing);
   if (!deleted.empty()) std::erase(same, kIndexSection);
   if (e.plan().adopted)
     lines.emplace_back("compared with the cluster as it was when it was adopted");
@@ -209,6 +212,10 @@ void SummarizeDocuments(Engine& e, const std::map<std::string, uint64_t>& counts
 }
 
 std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
+  if (WasCopiedTo(e.r())) {
+    if (!world.contents.documents.empty()) SummarizeDocuments(e, world.contents.documents);
+    return {};
+  }
   const Inventory expected = ExpectedInventory(e.r());
   std::map<std::string, uint64_t> before = expected.documents;
   std::map<std::string, uint64_t> now = world.contents.documents;

@@ -30,11 +30,12 @@
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/left_to_owner.h"
 #include "controller/rollout/rollback/missing_backups.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
-#include "controller/rollout/rollback/snapshot_loss.h"
+#include "controller/rollout/rollback/undone.h"
 
 namespace drover::rollout {
 namespace {
@@ -64,7 +65,7 @@ void AddMissing(Engine& e, const World& world) {
     const auto& indices = world.cluster.indices;
     const bool there = std::any_of(indices.begin(), indices.end(),
                                    [&name](const IndexView& index) { return index.name == name; });
-    if (there) continue;
+    if (there || std::ranges::count(e.r().writes.copy.finished, name) > 0) continue;
     e.r().outcome.push_back("index " + name +
                             " of the snapshot is not in the new cluster: drover " +
                             "snapshot restore " + e.plan().spec.name + " " + e.plan().snapshot +
@@ -98,45 +99,6 @@ void NoteRepository(Engine& e, const World& world) {
             std::to_string(verified + missing) + " nodes";
   }
   e.r().outcome.push_back(std::move(text));
-}
-
-// Of a rollback: what it cost, and what is kept of before.
-void AddUndone(Engine& e, const World& world) {
-  if (!e.plan().undo) return;
-  const Undo& undo = *e.plan().undo;
-  const std::string what =
-      e.plan().Reverts() ? "reverted rollback " + undo.reverts
-                         : "rollback of " + undo.rollout + " " + drover::RollbackMethod(undo.tier);
-  const std::string line = what + ", " + undo.loss;
-  const bool is_uncounted = undo.lossy && undo.tier == 2 && !e.r().backups.operations_lost();
-  e.r().outcome.push_back(is_uncounted ? line : Routine(e, line));
-  if (e.plan().Reverts()) AddSharedFilesOfRevert(e);
-  if (CanKeepWrites(e.plan())) e.r().writes = {world.contents.marks, WritesState::kWaiting};
-  if (const uint64_t lost = e.r().backups.operations_lost().value_or(0); lost > 0) {
-    e.r().outcome.push_back("operations that were not restored, as counted at the stop: " +
-                            std::to_string(lost));
-  } else if (is_uncounted && undo.operations && !undo.start_uuid.empty() && !e.plan().Reverts()) {
-    e.r().outcome.emplace_back(
-        "the operations could not be counted at the stop, so the loss may be larger");
-  }
-  if (e.r().inventory && e.plan().StopsAll()) {
-    const Inventory now = TakeInventory(e.plan().spec, world);
-    const std::vector<std::string> gone =
-        IndexesNotKept(ExpectedInventory(e.r()), *e.r().inventory, now);
-    if (!gone.empty()) e.r().outcome.push_back("not kept: " + Join(gone, 20));
-    const Inventory restored = RestoredInventory(undo.expected, now, world.cluster);
-    const uint64_t lost = DocumentsAdded(restored, *e.r().inventory);
-    if (undo.tier == 3 && !restored.documents.empty() && lost > 0)
-      e.r().outcome.push_back("documents that were not restored: about " + std::to_string(lost));
-  }
-  if (!undo.first_attempt.empty())
-    e.r().outcome.push_back(DescribeFirstAttempt(undo, RetainedName(e.r().id)));
-  for (int i = 0; i < e.members(); ++i) {
-    if (e.member(i).aside.empty()) continue;
-    e.r().outcome.push_back(Routine(e, "kept: the volume of " + e.planned(i).name +
-                                           " from before, in " + e.member(i).aside + " on " +
-                                           e.planned(i).host + " (drover leftovers)"));
-  }
 }
 
 // Those that the plan promised.
@@ -235,6 +197,7 @@ void AddRestoredState(Engine& e, const ClusterObservation& cluster) {
     return index.name == ".plugins-ml-connector" || index.name == ".plugins-ml-model";
   };
   if (plan.undo && plan.undo->tier == 3 && !plan.Reverts() &&
+      (e.r().writes.closing == Closing::kNone || !PlansClosedStart(plan)) &&
       std::ranges::any_of(cluster.indices, has_credentials)) {
     e.r().outcome.push_back(
         "ML Commons cannot decrypt the credentials of its connectors until the nodes have "
@@ -354,7 +317,8 @@ void ReportComparison(Engine& e, const World& world) {
 
 void AdvanceFinishing(Engine& e) {
   if (PauseIfDoneNodeFailed(e) == Flow::kWait) return;
-  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e) || AwaitHealthyEnd(e) == Flow::kWait)
+  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e) || AdvanceOpenCopy(e) == Flow::kWait ||
+      AwaitHealthyEnd(e) == Flow::kWait)
     return;
   e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
   // The hosts show the images, and how a member stands that was left out.

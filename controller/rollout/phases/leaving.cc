@@ -10,6 +10,7 @@
 #include "controller/rollout/phases/closing.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/stack.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rolling/skipping.h"
 
@@ -113,6 +114,7 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
                  "the cluster lacks data, because the snapshot is not restored yet; the data from "
                  "before the rollback is retained");
   }
+  if (IsClosed(e.r())) lines.insert(lines.begin(), DescribeClosing(e.r()));
   AddRestartResults(e, &lines);
   AddNodesNotRestarted(e, &lines);
   for (int i = 0; i < e.members() && e.r().after_restore != Phase::kPaused; ++i) {

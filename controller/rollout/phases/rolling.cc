@@ -19,6 +19,7 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/repair/restored_backup.h"
 #include "controller/rollout/returning/return_to_service.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rolling/new_shards.h"
 #include "controller/rollout/trial/trial_starts.h"
 
@@ -199,8 +200,10 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     look.with_operations = CountsOperations(e.plan());
     look.with_hosts = GateNeedsHosts(e, batch);
     AskForRecheck(e, &look);
-    // The ending of a rollback from the snapshot counts its loss from this.
-    if (e.plan().undo && e.plan().undo->tier == 3 && RenewsInventory(e)) look.with_inventory = true;
+    // A rollback finds the writes since the backup in this.
+    if (e.plan().undo && (e.plan().undo->tier == 3 || e.plan().undo->keeps_writes) &&
+        RenewsInventory(e))
+      look.with_inventory = true;
     e.Do(kOwnSlot, "gate", look);
   } else if (AllAt(e, batch, MemberStep::kFreeze)) {
     Freeze(e);
@@ -220,7 +223,9 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     }
   } else if (AllAt(e, batch, MemberStep::kThaw)) {
     for (int i : batch) e.StartCell(i, Cell::kRecover);
-    if (AdvanceFreshCluster(e) || (IsRestoredCopy(e.plan()) && RestoresMetadata(e))) return;
+    if (AdvanceFreshCluster(e) || AdvanceClosedStart(e) == Flow::kWait ||
+        (IsRestoredCopy(e.plan()) && RestoresMetadata(e)))
+      return;
     RecordCleanupOfBackup(e);
     if (e.r().cleanup.Find(kAllocation) == nullptr) {  // nothing was frozen
       EnterAll(e, batch, MemberStep::kRecovered);
@@ -347,10 +352,8 @@ void OnRollingCallEnded(Engine& e, const Action& action, const std::string& erro
   }
   const auto* put = std::get_if<PutSettings>(&action);
   const bool fresh = std::holds_alternative<RegisterRepository>(action) ||
-                     std::holds_alternative<RestoreSnapshot>(action) ||
-                     (put != nullptr && AllAt(e, batch, MemberStep::kThaw) &&
-                      ByKind(put->persistent).persistent.empty());
-  if (put == nullptr && !fresh) return;
+                     std::holds_alternative<RestoreSnapshot>(action);
+  if (!fresh && (put == nullptr || ByKind(put->persistent).persistent.empty())) return;
   if (!error.empty()) return OnRefused(e, batch, error);
   if (fresh) return OnFreshClusterCall(e, action);
   e.r().attempts = 0;

@@ -39,10 +39,6 @@ struct ShardMark {
   // Its history_uuid; empty if unknown. A restore from a snapshot and a forced primary change it,
   // and can repeat sequence numbers.
   std::string history = {};
-  // Its primary is still the one that a restore has created. Then the snapshot's operations are
-  // known, within these bounds.
-  bool is_first_term = false;
-  uint64_t least_restored = 0, most_restored = 0;
   bool operator==(const ShardMark&) const = default;
 };
 
@@ -51,6 +47,7 @@ struct IndexMarks {
   uint64_t created = 0;  // in Unix milliseconds
   std::vector<ShardMark> shards = {};
   bool is_system = false;  // a plugin has registered its name
+  uint64_t revision = 0;   // each change of its mappings, settings or aliases raises it
   bool operator==(const IndexMarks&) const = default;
 };
 

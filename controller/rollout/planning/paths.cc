@@ -207,7 +207,7 @@ void AddNeeds(const std::string& cluster_name, const ClusterObservation& cluster
     hop.needs.push_back({HopNeedKind::kNoReturn,
                          "point of no return: once the nodes that run " + old +
                              " lack a quorum or a copy of a shard, a rollback must restore a "
-                             "backup, and loses the writes since",
+                             "backup, and stops the cluster",
                          {}});
   }
 }

@@ -123,6 +123,7 @@ struct PlannedMember {
   // What a rollback has found: an empty volume, or the version that wrote its data, if known.
   bool had_no_data = false;
   std::string data_version = {};
+  std::vector<std::string> repo_paths = {};  // its path.repo
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -220,7 +221,8 @@ struct PlanRequest {
   bool backup_only = false;  // a full-cluster restart whose purpose is its volume backups
   std::optional<BackupContents> restored = {};  // a repair that starts the data of this backup
   std::optional<Takeover> takeover = {};
-  Millis min_release_age{};  // of what a range chooses
+  Millis min_release_age{};     // of what a range chooses
+  bool discard_writes = false;  // of a rollback or a revert
 
   bool Waives(const std::string& check) const;
   // The same containers start again, so no edit of their files takes effect.
@@ -238,7 +240,7 @@ struct Undo {
   std::string rollout;
   int tier = 0;        // 1, 2 or 3 (opensearch.md M4)
   std::string loss;    // a sentence
-  bool lossy = false;  // something acknowledged to a client is lost, or may be
+  bool lossy = false;  // the backup lacks something that was acknowledged to a client, or may
   // Settings that the undone rollout changed and that come back changed → what they were before.
   std::map<std::string, std::optional<std::string>> settings;
   std::vector<std::string> policies;    // that it stopped
@@ -267,6 +269,9 @@ struct Undo {
   // revert returns, and how many documents that data has beyond the snapshot's.
   std::string first_attempt = {};
   uint64_t documents_of_first_attempt = 0;
+  bool keeps_writes = false;  // it copies the writes since the backup
+  bool has_writes = false;    // then: there were some when the plan was made, or may have been
+  bool attempt_has_served = false;  // clients may have written since an earlier attempt
   bool operator==(const Undo&) const = default;
 };
 

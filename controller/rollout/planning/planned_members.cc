@@ -68,6 +68,7 @@ PlannedMember ToPlanned(const Match& match, const PlanRequest& request,
     member.node_id = match.node->id;
     member.roles = match.node->roles;
     member.home = HomeOf(*match.node);
+    member.repo_paths = match.node->repo_paths;
     member.elected_manager = match.node->id == cluster.manager_node_id;
     if (const auto paths = DataPaths(*match.node); !paths.empty()) {
       member.data_path = paths.front();

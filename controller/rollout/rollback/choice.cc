@@ -8,6 +8,7 @@
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/planned_members.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/current_nodes.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_refusal.h"
@@ -27,8 +28,10 @@ StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string
   const std::string again = printed::Rollback(last->plan->spec.name);
   if (!LacksSnapshotData(*last)) {
     if (last->plan->undo->tier != 3 || last->phase != Phase::kPaused) return wanted;
-    // Only a new plan reaches a node that it has skipped.
-    if (wanted == 0 && std::ranges::any_of(last->members, &MemberState::skipped)) return 3;
+    // No client has written to closed nodes, and only a new plan reaches one that it has skipped.
+    const bool is_unused = IsClosed(*last) && !last->writes.was_opened;
+    if (wanted == 0 && (is_unused || std::ranges::any_of(last->members, &MemberState::skipped)))
+      return 3;
     return FailedPrecondition("rollback " + attempt +
                               " is paused, and clients may have written to the restored indexes. " +
                               "To finish it: " + again +

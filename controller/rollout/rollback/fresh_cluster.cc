@@ -56,28 +56,6 @@ void AwaitRestoreRequest(Engine& e, const std::string& reason) {
   e.WaitFor(kOwnSlot, reason, std::nullopt, {WaitKind::kRequest});
 }
 
-// True if it has sent a request for that. A pause ends the hold, as it restores every setting.
-bool ChangesWriteHold(Engine& e, bool has_just_held) {
-  const bool lacks_data = e.r().refill.restored_groups < Groups(e);
-  Settings wanted = WriteHold(e.plan().Target());
-  bool is_as_wanted = true;
-  for (auto& [name, value] : wanted) {
-    if (lacks_data) e.r().cleanup.Record({name, std::nullopt, std::nullopt});
-    if (!lacks_data) value.reset();
-    const RecordedSetting* setting = e.r().cleanup.Find(name);
-    is_as_wanted = is_as_wanted && (setting == nullptr ||
-                                    (setting->changed == lacks_data && setting->now == value));
-  }
-  // After a refusal, the hold and the restore take turns: a restart may have ended the hold, and a
-  // cluster that refuses it still gets its data.
-  const bool repeats = lacks_data && e.r().attempts % 2 == 1 && !has_just_held;
-  if (is_as_wanted && !repeats) return false;
-  AwaitRestoreRequest(e, lacks_data ? "the new cluster to hold writes back"
-                                    : "the new cluster to accept new indexes again");
-  PutRecorded(e, lacks_data ? "hold-writes" : "release-writes", wanted);
-  return true;
-}
-
 void Register(Engine& e, const RegisterRepository& order) {
   AwaitRestoreRequest(e, "repository " + order.name + " to be registered in the new cluster");
   e.Do(kOwnSlot, "repository", order);
@@ -93,14 +71,34 @@ void OnRegistered(Engine& e, const std::string& name) {
   e.r().refill.repository_registered = true;
 }
 
-// A primary that the cluster has given up; it does not come by itself.
-const ShardView* FindGivenUp(const ClusterObservation& cluster) {
-  const auto found =
-      std::find_if(cluster.shards.begin(), cluster.shards.end(), [](const ShardView& shard) {
-        return shard.primary && shard.state == ShardState::kUnassigned &&
-               shard.allocation_status == "deciders_no";
-      });
-  return found == cluster.shards.end() ? nullptr : &*found;
+// Time for OpenSearch to notice free disk space, which it reads every 30 seconds.
+constexpr Millis kRestoreRetries{45'000};
+
+void EndWaitForPrimaries(Engine& e) {
+  e.r().refill.awaits_primaries = false;
+  e.r().rolling.observed_at.reset();
+  e.r().progress_at.reset();
+}
+
+bool PausesIfStalled(Engine& e, const std::string& mark, const std::string& health) {
+  if (!e.Stalled(mark, e.rules().recover_stall)) return false;
+  e.r().resume_phase = Phase::kRolling;
+  Pause(e, "the primaries being restored from " + e.plan().snapshot + " made no progress for " +
+               FormatDuration(e.rules().recover_stall) + "; the cluster is " + health);
+  return true;
+}
+
+void FollowRestore(Engine& e, const World& world) {
+  const ClusterObservation& cluster = world.cluster;
+  if (!world.cluster_error.empty()) return e.RetryLater(kOwnSlot, kAskRetry);
+  if (cluster.health.status == "red") return;
+  const auto left = std::ranges::count_if(cluster.shards, [](const ShardView& copy) {
+    return copy.primary &&
+           (copy.state == ShardState::kUnassigned || copy.state == ShardState::kInitializing);
+  });
+  if (left == 0) return EndWaitForPrimaries(e);
+  const std::string mark = std::to_string(left) + "/" + std::to_string(cluster.recovery.bytes_done);
+  if (!PausesIfStalled(e, mark, cluster.health.status)) e.RetryLater(kOwnSlot, kAskRetry);
 }
 
 void AwaitPrimaries(Engine& e) {
@@ -116,13 +114,14 @@ void AwaitPrimaries(Engine& e) {
 bool LacksSnapshotData(const Rollout& rollout) {
   const std::optional<Undo>& undo = rollout.plan->undo;
   return undo && undo->tier == 3 && NewImageRan(rollout) &&
-         rollout.refill.restored_groups <= std::ssize(undo->restore);
+         (rollout.refill.restored_groups <= std::ssize(undo->restore) ||
+          rollout.refill.awaits_primaries);
 }
 
 std::string DescribeSavedWritesLeft(const Rollout& rollout, const ClusterObservation* cluster) {
   const Plan& plan = *rollout.plan;
   if (!plan.undo || plan.undo->tier != 3 || !rollout.refill.repository_registered ||
-      rollout.finishing.metadata_restored)
+      rollout.writes.closing != Closing::kNone)
     return "";
   const std::string index = SavedWritesIndex(plan.snapshot);
   if (cluster != nullptr && std::ranges::count(cluster->indices, index, &IndexView::name) == 0)
@@ -131,51 +130,45 @@ std::string DescribeSavedWritesLeft(const Rollout& rollout, const ClusterObserva
          (cluster == nullptr ? ", if that exists" : "");
 }
 
-bool AdvanceFreshCluster(Engine& e, bool has_just_held) {
+bool AdvanceFreshCluster(Engine& e) {
   if (!NeedsData(e)) return false;
-  if (ChangesWriteHold(e, has_just_held)) return true;
   if (!e.r().refill.repository_registered) {
     Register(e, RepositoriesOf(e.plan()).front());
     return true;
   }
+  if (e.r().refill.awaits_primaries) {
+    AwaitPrimaries(e);
+    return true;
+  }
   if (e.r().refill.restored_groups >= Groups(e)) return false;
-  const bool is_last = e.r().refill.restored_groups + 1 == Groups(e);
   AwaitRestoreRequest(e, "indexes to be restored from " + e.plan().snapshot + ", " +
-                             TextOf(e, e.r().refill.restored_groups) +
-                             (is_last ? ", and up to 2 min for writes that it has delayed" : ""));
+                             TextOf(e, e.r().refill.restored_groups));
   e.Do(kOwnSlot, "restore", OrderOf(e, e.r().refill.restored_groups));
   return true;
 }
 
 void OnFreshClusterCall(Engine& e, const Action& action) {
-  // The attempts of a refused restore go on.
-  if (std::holds_alternative<PutSettings>(action)) {
-    if (LacksSnapshotData(e.r())) AdvanceFreshCluster(e, /*has_just_held=*/true);
-    return;
-  }
   e.r().attempts = 0;
   if (const auto* order = std::get_if<RegisterRepository>(&action)) {
     return OnRegistered(e, order->name);
   }
+  // It has only repeated what had failed.
+  if (std::exchange(e.r().refill.awaits_primaries, true)) return;
   e.Say("snapshot.restoring", "restore requested from " + e.plan().snapshot + ", " +
                                   TextOf(e, e.r().refill.restored_groups));
   ++e.r().refill.restored_groups;
-  AwaitPrimaries(e);
 }
 
 void OnFreshClusterHealth(Engine& e, const HealthSeen& seen) {
-  const bool started = seen.error.empty() && !seen.health.timed_out && seen.health.status != "red";
-  if (started) return e.r().progress_at.reset();
+  const bool is_red = seen.error.empty() && seen.health.status == "red";
+  const bool is_yellow = seen.error.empty() && !seen.health.timed_out && !is_red;
+  // A primary that is being restored counts as yellow, so only the next group need not wait for it.
+  if (is_yellow && e.r().refill.restored_groups < Groups(e)) return EndWaitForPrimaries(e);
   const std::string mark = seen.error.empty() ? std::to_string(seen.health.active_primary_shards) +
                                                     "/" + std::to_string(seen.health.initializing)
                                               : seen.error;
-  if (e.Stalled(mark, e.rules().recover_stall)) {
-    e.r().resume_phase = Phase::kRolling;
-    return Pause(e, "the primaries being restored from " + e.plan().snapshot +
-                        " made no progress for " + FormatDuration(e.rules().recover_stall) +
-                        "; the cluster is " + seen.health.status + seen.error);
-  }
-  if (!seen.error.empty() || seen.health.status != "red") return AwaitPrimaries(e);
+  if (!is_yellow && PausesIfStalled(e, mark, seen.health.status + seen.error)) return;
+  if (!is_yellow && !is_red) return AwaitPrimaries(e);
   // One that is given up would be waited for in vain.
   e.Do(kOwnSlot, "restoring", ObserveWorld::ForUnassignedShards());
 }
@@ -185,22 +178,35 @@ bool OnFreshClusterObserved(Engine& e, const World& world) {
   const bool fills = NeedsData(e) && std::any_of(batch.begin(), batch.end(), [&e](int i) {
                        return e.member(i).step == MemberStep::kThaw;
                      });
-  if (!fills) return false;
-  const ShardView* lost = FindGivenUp(world.cluster);
-  if (lost == nullptr) {
-    AwaitPrimaries(e);
+  if (!fills || !e.r().refill.awaits_primaries) return false;
+  const auto lost = std::ranges::find_if(world.cluster.shards, IsGivenUp);
+  if (lost == world.cluster.shards.end()) {
+    FollowRestore(e, world);
+    return true;
+  }
+  // The write index of a data stream cannot be deleted, and so not be restored again.
+  const std::vector<std::string> failed = FailedIndexes(world.cluster);
+  const bool can_repeat =
+      std::ranges::none_of(failed, [](const std::string& one) { return one.starts_with(".ds-"); });
+  std::optional<Time>& failed_at = e.r().rolling.observed_at;
+  if (!failed_at) failed_at = e.now();
+  if (can_repeat && e.now() - *failed_at < kRestoreRetries) {
+    AwaitRestoreRequest(e, "index " + Join(failed) + " to be restored again");
+    e.Do(kOwnSlot, "restore", RestoreSnapshot{e.plan().repository.name, e.plan().snapshot, failed});
     return true;
   }
   const auto& [why, index, primary] = world.cluster.explanation;
   const bool explained = primary && index == lost->index;
   e.r().resume_phase = Phase::kRolling;
-  Pause(e,
-        "the cluster gave up restoring " +
-            (explained ? why
-                       : "shard " + std::to_string(lost->shard) + " of " + lost->index +
-                             ": the snapshot may be damaged, or no node may hold the shard") +
-            ". To return to the data from before the rollback: " + printed::Revert(e.r().id.str()) +
-            ". To continue without index " + lost->index + ", delete it and resume");
+  Pause(e, "the cluster gave up restoring " +
+               (explained ? why
+                          : "shard " + std::to_string(lost->shard) + " of " + lost->index +
+                                ": the snapshot may be damaged, or no node may hold the shard") +
+               ". After a fix: " + printed::Rollback(e.plan().spec.name) +
+               (can_repeat ? "" : " --tier 3") +
+               ". To return to the data from before the rollback: " +
+               printed::Revert(e.r().id.str()) + ". To continue without index " + lost->index +
+               ", open the nodes with docker compose up -d, delete it and resume");
   return true;
 }
 

@@ -9,7 +9,8 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/planning/snapshots/write_hold.h"
+#include "controller/rollout/rollback/closed_start.h"
+#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
@@ -78,7 +79,7 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   const bool is_same_cluster = undo.start_uuid == plan->ClusterUuid();
   const Inventory now = TakeInventory(plan->spec, world);
   if (is_same_cluster) TakeRepositories(now, &undo.expected);
-  if (undo.tier == 3) {
+  if (undo.tier == 3 && !undo.keeps_writes) {
     undo.loss += answers ? UnnamedLoss(undo.expected, now, is_same_cluster)
                          : "; the lost documents could not be counted";
   }
@@ -100,16 +101,10 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
     undo.loss += "; users, roles and passwords return to those in the snapshot";
   if (undo.tier == 2 && undo.lossy && !plan->Reverts() && plan->spec.HasCredentials())
     undo.loss += "; users, roles and passwords return to those in the backup";
-  if (undo.tier == 3 && !CanThrottle(plan->Target())) {
-    undo.loss +=
-        "; " + plan->Target() +
-        " answers writes with 404 until their index is restored, and log shippers may drop "
-        "those: stop them first if you can";
-  }
   const bool has_ism =
       plan->documents.contains(kIsmIndex) ||
       (world.way_back && std::ranges::count(world.way_back->indices, std::string(kIsmIndex)) > 0);
-  if (undo.tier == 3 && has_ism) {
+  if (undo.tier == 3 && has_ism && !undo.keeps_writes) {
     undo.loss +=
         "; each index returns to the ISM policy and state that it had in the snapshot, and repeats "
         "the actions of that state";
@@ -127,6 +122,11 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   }
   for (const RecordedSetting& ours : undone.cleanup.settings())
     std::erase(newer, SettingObject(ours.name));
+  if (undo.keeps_writes) {
+    std::erase_if(newer, [&now](const std::string& one) {
+      return !now.sections.at(kSettingSection).objects.contains(one);
+    });
+  }
   if (newer.empty()) return;
   const auto& adopted = undone.plan->adopted;
   undo.loss += "; created or changed since rollout " +
@@ -134,7 +134,7 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
                " began, and not kept: " + Join(newer, 20);
 }
 
-void AddFirstAttempt(const std::vector<Rollout>& newest, Plan* plan) {
+void AddFirstAttempt(const std::vector<Rollout>& newest, const World& world, Plan* plan) {
   Undo& undo = *plan->undo;
   const auto last = std::ranges::find_if(newest, [&undo](const Rollout& one) {
     return IsRevertible(one) && one.plan->undo->rollout == undo.rollout;
@@ -143,6 +143,21 @@ void AddFirstAttempt(const std::vector<Rollout>& newest, Plan* plan) {
   const StatusOr<const Rollout*> first = FindRollbackToRevert(last->id, newest);
   if (!first.ok() || !(*first)->plan->StopsAll()) return;
   undo.first_attempt = (*first)->id.str();
+  if (undo.keeps_writes) {
+    const RetainedWrites& latest = last->writes;
+    const Undo& before = *(*first)->plan->undo;
+    undo.has_writes = (*first)->writes.state == WritesState::kWaiting || before.has_writes ||
+                      (!before.keeps_writes && before.lossy) || WasCopiedTo(**first);
+    const WriteMarks& opened = latest.is_exact ? latest.restored : undo.expected.marks;
+    undo.attempt_has_served =
+        last->plan->undo->attempt_has_served ||
+        (MayHaveServed(*last, world) &&
+         (!world.contents.marks.is_read || HaveClientsWritten(opened, world.contents.marks)));
+    if (undo.attempt_has_served)
+      undo.loss +=
+          "; loses what was written since rollback " + undo.first_attempt + " replaced the data";
+    return;
+  }
   if (const auto& retained = (*first)->inventory;
       retained && undo.tier == 3 && !undo.expected.documents.empty())
     undo.documents_of_first_attempt = DocumentsAdded(undo.expected, *retained);

@@ -15,7 +15,7 @@ void AddRepositoriesInUse(const Rollout& undone, const World& world, Plan* plan)
 void AddInventory(const Rollout& undone, const World& world, Plan* plan);
 
 // Undo::first_attempt, if `newest` has one. After AddInventory.
-void AddFirstAttempt(const std::vector<Rollout>& newest, Plan* plan);
+void AddFirstAttempt(const std::vector<Rollout>& newest, const World& world, Plan* plan);
 
 }  // namespace drover::rollout
 

@@ -8,6 +8,8 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/versions/releases.h"
+#include "controller/rollout/rollback/closed_start.h"
+#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
 #include "controller/rollout/rollback/undo_files.h"
@@ -84,7 +86,9 @@ Undo ReversedUndo(const Rollout& rollback) {
       undo.lossy ? "loses what was written since the rollback replaced the data" : "no loss";
   // The rollback has left the data as the backups or the snapshot had it.
   if (rollback.phase == Phase::kRolledBack)
-    undo.operations = before.tier == 3 ? rollback.backups.operations() : before.operations;
+    undo.operations = before.tier == 3 || rollback.writes.closing != Closing::kNone
+                          ? rollback.backups.operations()
+                          : before.operations;
   undo.settings = rollback.cleanup.SettingsToRestore();
   undo.settings.insert(before.settings.begin(), before.settings.end());
   undo.policies = rollback.cleanup.policies();
@@ -113,6 +117,13 @@ std::string RetainedName(const RolloutId& rollback) { return "drover-" + rollbac
 bool HasReplacedData(const Rollout& rollout) {
   return rollout.plan->undo && !rollout.plan->Reverts() && !UndoesUpgradeByHand(*rollout.plan) &&
          !NodesWithReplacedData(rollout).empty();
+}
+
+bool HasNoData(const ServiceView* service) {
+  if (service == nullptr || service->node == nullptr) return false;
+  const NodeFacts& facts = *service->node;
+  return !facts.has_data && !facts.directory.empty() && facts.unreadable.empty() &&
+         facts.mounted_directory.empty();
 }
 
 bool IsRevertible(const Rollout& rollout) {
@@ -170,6 +181,7 @@ Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgra
   plan.request.tier = plan.undo->tier;
   plan.request.target_notes.clear();
   plan.request.takeover.reset();
+  plan.request.discard_writes = false;
   std::swap(plan.from_version, plan.request.to_version);
   plan.fingerprint["cluster uuid"] = UuidAtStart(*rollback.plan);
   plan.members.clear();
@@ -221,10 +233,16 @@ void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan,
     }
   }
   Undo& undo = *plan->undo;
-  const auto is_replaced = [](const PlannedMember& one) {
-    return one.volume != VolumeChange::kNone;
+  const auto is_replaced = [&world](const PlannedMember& one) {
+    return one.volume != VolumeChange::kNone &&
+           !HasNoData(world.Service(one.host, one.project, one.service));
   };
-  if (std::ranges::none_of(plan->members, is_replaced)) {
+  const auto may_have_served = [&](const Rollout& one) {
+    return HasReplacedData(one) && one.created_at >= rollback.created_at &&
+           MayHaveServed(one, world);
+  };
+  if (std::ranges::none_of(plan->members, is_replaced) ||
+      (!may_have_served(rollback) && std::ranges::none_of(newest, may_have_served))) {
     undo.lossy = false;
     undo.loss = "no loss";
   }
@@ -232,7 +250,8 @@ void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan,
   if (undo.lossy && undo.operations && world.cluster_error.empty()) {
     if (const auto written = WrittenSince(*undo.operations, world.cluster))
       undo.loss += " (operations so far: " + std::to_string(*written) + ")";
-  } else if (undo.lossy && rollback.plan->undo->tier == 3 && !now.documents.empty()) {
+  } else if (undo.lossy && rollback.plan->undo->tier == 3 && !WasCopiedTo(rollback) &&
+             !now.documents.empty()) {
     undo.loss += " (documents so far: about " +
                  std::to_string(DocumentsAdded(rollback.plan->undo->expected, now)) + ")";
   }

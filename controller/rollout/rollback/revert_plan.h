@@ -22,7 +22,8 @@ bool IsRevertible(const Rollout& rollout);
 
 // Whether it is a rollback that loses writes, and knows where they begin.
 inline bool CanKeepWrites(const Plan& plan) {
-  return plan.undo && plan.undo->lossy && !plan.Reverts() && plan.undo->expected.marks.is_read;
+  return plan.undo && plan.undo->lossy && !plan.undo->keeps_writes && !plan.Reverts() &&
+         plan.undo->expected.marks.is_read;
 }
 
 // The rollback whose retained data is that of the upgraded cluster: `named`, or the first of
@@ -41,6 +42,9 @@ void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan,
 
 // B4 of a revert: the data is still there, and the agents can move it back.
 Finding CheckRetainedData(const Plan& plan, const World& world);
+
+// Whether its host has looked into its data directory, and has found it empty.
+bool HasNoData(const ServiceView* service);
 
 }  // namespace drover::rollout
 

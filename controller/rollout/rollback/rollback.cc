@@ -336,7 +336,7 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
   }
   if (plan.StopsAll()) {
     ways.emplace_back(
-        "from then on: the volume backups of all nodes, no loss until a client writes (tier 2)");
+        "from then on: the volume backups of all nodes, with the writes since (tier 2)");
   } else if (plan.members.size() + plan.others.size() > 1) {
     ways.push_back("while most cluster managers and a copy of every shard are on " + old +
                    ", and no index is newer: the upgraded nodes are rebuilt from the others, no "
@@ -350,7 +350,7 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
             ? "at any time"
             : "not until this is fixed (" + Joined(plan.restore_obstacles, "; ") + ")";
     ways.push_back(when + ": a fresh cluster of " + old +
-                   " from the snapshot, loses what was written since (tier 3)");
+                   " from the snapshot, with the writes since (tier 3)");
   }
   if (const std::string own = OwnBackupOf(plan); !own.empty()) {
     ways.push_back("at any time: your own restore of " + own +

@@ -63,11 +63,11 @@ std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& sta
 // Whether the new image of the rollout has run on any member.
 bool NewImageRan(const Rollout& rollout);
 
-// Whether a rollback has started nodes on empty volumes, and not yet asked for all of the snapshot.
+// Whether a rollback has started nodes on empty volumes, and not yet restored all of the snapshot.
 bool LacksSnapshotData(const Rollout& rollout);
 
-// For a rollback from the snapshot that ends before it has written back what clients wrote to the
-// emptied cluster; otherwise empty. `cluster` is null if it was not asked.
+// Names the index in which a rollback of release 0.1.0 has saved what clients wrote to the emptied
+// cluster; otherwise empty. `cluster` is null if it was not asked.
 std::string DescribeSavedWritesLeft(const Rollout& rollout, const ClusterObservation* cluster);
 
 // Members whose volume the new image has opened and that do not run the old version again; indexes

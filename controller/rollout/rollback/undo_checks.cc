@@ -17,6 +17,7 @@
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/snapshots/restore_obstacles.h"
 #include "controller/rollout/rollback/left_to_owner.h"
+#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -151,8 +152,9 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
   if (!world.way_back) {
     const std::string& why =
         world.way_back_error.empty() ? world.cluster_error : world.way_back_error;
-    return Warn(plan.undo->loss + "; and whether " + what + " is still in " + where +
-                    " could not be asked" + (why.empty() ? "" : ": " + why),
+    return Warn((plan.undo->keeps_writes ? "" : plan.undo->loss + "; and ") + "whether " + what +
+                    " is still in " + where + " could not be asked" +
+                    (why.empty() ? "" : ": " + why),
                 "make sure that it is there: without it the fresh cluster stays empty");
   }
   const std::string remedy =
@@ -163,6 +165,7 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
                      ": that is not a usable backup",
                  remedy);
   }
+  if (plan.undo->keeps_writes) return Pass(what + " is in " + where);
   return Warn(plan.undo->loss, "continue only if you accept this loss");
 }
 
@@ -174,8 +177,8 @@ Finding WayHolds(const Plan& plan, const World& world) {
   if (undo.tier == 1) {
     if (!answers) {
       return Block("the cluster does not answer: " + world.cluster_error,
-                   "see what a rollback from a backup loses: " + printed::RollbackOf(undo.rollout) +
-                       " --plan");
+                   "see the plan of a rollback from a backup: " +
+                       printed::RollbackOf(undo.rollout) + " --plan");
     }
     std::set<std::string> ids;
     for (const PlannedMember& member : plan.members) ids.insert(member.node_id);
@@ -188,9 +191,10 @@ Finding WayHolds(const Plan& plan, const World& world) {
     return Block("the volume backup " + CopiesOf(plan) + " is gone: of " + missing,
                  plan.snapshot.empty()
                      ? "put it back if you have a copy; the upgrade made no other backup"
-                     : "see what a rollback from the snapshot loses: " +
+                     : "see the plan of a rollback from the snapshot: " +
                            printed::RollbackOf(undo.rollout) + " --tier 3 --plan");
   }
+  if (undo.keeps_writes) return Pass("each host has its volume backup");
   if (const std::string why = WhyNotLossless(plan, {}, world); !why.empty()) {
     return Block(why,
                  "create a new plan, which shows the loss: " + printed::RollbackOf(undo.rollout));
@@ -332,6 +336,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   if (plan.request.from_files) results.push_back(CheckRevertedFiles(plan, world));
   results.push_back(Result("B9", "Node membership", NodesMatchTheCluster(plan, world)));
   results.push_back(CheckFilesAndSpace(plan, world));
+  if (plan.Reverts() && plan.StopsAll()) results.push_back(CheckRevertLoss(plan, world));
   if (const auto left = CheckLeftToOwner(plan, world)) results.push_back(*left);
   if (IsOwnFault(world.cluster_fault)) RefuseWithoutAccess(plan.spec, world, &results);
   return results;

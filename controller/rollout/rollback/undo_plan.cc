@@ -20,7 +20,9 @@
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/current_nodes.h"
+#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/planned_loss.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_files.h"
@@ -115,9 +117,8 @@ void NoteData(const ServiceView* service, const NodeView* node, PlannedMember* m
     member->data_version = node->version;
   } else if (service != nullptr && service->node != nullptr &&
              service->node->mounted_directory.empty()) {
-    const NodeFacts& facts = *service->node;
-    member->data_version = facts.version;
-    member->had_no_data = !facts.has_data && !facts.directory.empty() && facts.unreadable.empty();
+    member->data_version = service->node->version;
+    member->had_no_data = HasNoData(service);
   }
 }
 
@@ -263,8 +264,8 @@ void AddDebts(const Rollout& undone, Undo* undo) {
 void Expect(const Rollout& undone, const History& history, Plan* plan) {
   const Millis member = history.rollouts > 0 ? history.member : Millis(15'000);
   plan->expected = member * plan->batches;
-  // A copy comes back as fast as it was made.
-  if (plan->request.tier == 2) plan->expected += member;
+  // A copy comes back as fast as it was made, and closed nodes start twice.
+  if (plan->request.tier == 2 || PlansClosedStart(*plan)) plan->expected += member;
   if (plan->request.tier == 3 && undone.snapshot.started_at && undone.snapshot.ended_at) {
     plan->expected += 2 * (*undone.snapshot.ended_at - *undone.snapshot.started_at);
   }
@@ -381,6 +382,8 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   undo.tier = request.tier;
   undo.loss = way.loss;
   undo.lossy = way.lossy;
+  undo.keeps_writes = request.tier > 1 && !request.discard_writes;
+  if (undo.keeps_writes) undo.loss.clear();
   undo.start_uuid = UuidIfRunBy(undone.plan->members, world);
   AddDebts(undone, &undo);
   if (request.tier == 2) {
@@ -404,10 +407,21 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   }
   if (plan.StopsAll()) {
     AddInventory(undone, world, &plan);
-    AddFirstAttempt(newest, &plan);
+    AddFirstAttempt(newest, world, &plan);
+  }
+  if (plan.undo->keeps_writes && plan.undo->first_attempt.empty() &&
+      std::ranges::all_of(plan.members, &PlannedMember::had_no_data)) {
+    plan.undo->keeps_writes = false;
+    plan.undo->loss = way.loss + plan.undo->loss;
+  }
+  if (plan.undo->keeps_writes) {
+    // After an attempt, the cluster says nothing about the data that it has replaced.
+    if (plan.undo->first_attempt.empty()) plan.undo->has_writes = MayHaveWrites(plan, {}, world);
+    DescribeKeptWrites(world, &plan);
   }
   plan.checks = RunUndoChecks(plan, world);
   Expect(undone, history, &plan);
+  if (plan.undo->has_writes) plan.expected += ExpectedCopyTime(plan, world);
   return plan;
 }
 

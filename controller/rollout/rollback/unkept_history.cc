@@ -1,6 +1,7 @@
 #include "controller/rollout/rollback/unkept_history.h"
 
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 
 namespace drover::rollout {
@@ -23,13 +24,7 @@ bool MayHaveClientsWrites(const Rollout& rollback) {
   if (!rollback.inventory || !rollback.inventory->marks.is_read || !undo.first_attempt.empty() ||
       !rollback.writes.copy.problems.empty())
     return true;
-  for (const auto& [name, index] : rollback.inventory->marks.indexes) {
-    for (size_t i = 0; i < index.shards.size() && !IsSystemIndex(name, index); ++i) {
-      const ShardMark &now = index.shards[i], before = undo.expected.marks.Of(name, i);
-      if (now.operations != before.operations || now.history != before.history) return true;
-    }
-  }
-  return false;
+  return HaveClientsWritten(undo.expected.marks, rollback.inventory->marks);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/node/evidence.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/route/advice.h"
 #include "controller/rollout/route/descriptions.h"
@@ -142,7 +143,7 @@ class Router {
   [[nodiscard]] bool AwaitsRollout(const NodeSituation& node) const {
     const MemberState* state = node.progress;
     if (state == nullptr || state->skipped || state->step == MemberStep::kDone) return false;
-    return state->node.stopped() || (state->failure && !HasReturned(*open_));
+    return state->node.stopped() || state->closed || (state->failure && !HasReturned(*open_));
   }
 
   [[nodiscard]] Nodes StoppedByOthers() const {
@@ -262,7 +263,8 @@ class Router {
 
   [[nodiscard]] Route WithConsent(Route route) const {
     const Hold* hold = FindHold(*open_, PauseCause::kOperator);
-    route.needs_continue = true;
+    // Search is down until a closed rollback goes on.
+    route.needs_continue = route.step != RouteStep::kResume || hold != nullptr || !IsClosed(*open_);
     route.needs_person = hold != nullptr && !hold->by.empty() && hold->by != by_;
     return route;
   }
@@ -366,7 +368,7 @@ class Router {
 
   // A new plan would replace the data again, and lose what clients have written since.
   [[nodiscard]] bool HasOnlyToFinish() const {
-    return s_.half_replaced == nullptr && !LacksSnapshotData(*open_) &&
+    return s_.half_replaced == nullptr && (!LacksSnapshotData(*open_) || IsClosed(*open_)) &&
            (!s_.RollbackReplacesData() || (open_->plan->StopsAll() && NewImageRan(*open_)));
   }
 

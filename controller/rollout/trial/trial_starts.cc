@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/node/evidence.h"
@@ -11,6 +12,7 @@
 #include "controller/rollout/planning/health/path_advice.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/windows.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/trial/access_change.h"
 #include "controller/rollout/trial/trial_verdict.h"
@@ -46,7 +48,8 @@ Flow AdvanceTrial(Engine& e, int i) {
                    .image = e.plan().ChangesImages() ? planned.to_image : "",
                    .data_paths = KeptOf(e, i, true).paths,
                    .empty_data = planned.volume != VolumeChange::kNone,
-                   .timeout = e.rules().join_timeout};
+                   .timeout = e.rules().join_timeout,
+                   .closed = PlansClosedStart(e.plan())};
   if (planned.volume == VolumeChange::kRestore) trial.backup = CopiesOf(e.plan());
   e.Order(i, "trial", std::move(trial), TrialOrderLimit(e, i));
   return Flow::kWait;
@@ -122,6 +125,13 @@ StartCheck JudgeTrialOf(const Plan& plan, const PlannedMember& node, const Opera
   TrialContext context;
   if (!plan.request.Waives("P12")) context.plugins = node.baseline.plugins;
   StartCheck check = JudgeTrial(end, context);
+  if (check.verdict != Verdict::kBlock && !end.trial.not_closed.empty()) {
+    return {Verdict::kBlock,
+            "clients would reach it before it has its data, because " + end.trial.not_closed,
+            "stop all clients, and keep them stopped until the end of: " +
+                printed::RollbackOf(plan.undo->rollout) + " --waive " + kClosedStartCheck +
+                " --reason 'clients are stopped'"};
+  }
   if (check.verdict != Verdict::kBlock)
     return JudgeAccessChange(plan, node, end.trial.access).value_or(check);
   if (const auto advice =

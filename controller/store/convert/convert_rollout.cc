@@ -33,7 +33,8 @@ inline constexpr auto kCases<rollout::Action> = [] {
                     kSetTimer,
                     kRegisterRepository,
                     kRestoreSnapshot,
-                    kRestoreMetadata};
+                    kRestoreMetadata,
+                    kCopyWrites};
 }();
 template <>
 inline constexpr auto kCases<rollout::Verb> = [] {

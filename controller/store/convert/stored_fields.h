@@ -69,19 +69,18 @@ DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, 
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
               leave_failed, unattended, resolved, target_notes, lookup, rejected_elsewhere,
               companion_images, repair, min_healthy_time, companions_only, backup_only, restored,
-              takeover, min_release_age)
+              takeover, min_release_age, discard_writes)
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
-DROVER_STORED(rollout::ShardMark, operations, term, history, is_first_term, least_restored,
-              most_restored)
-DROVER_STORED(rollout::IndexMarks, uuid, created, shards, is_system)
+DROVER_STORED(rollout::ShardMark, operations, term, history)
+DROVER_STORED(rollout::IndexMarks, uuid, created, shards, is_system, revision)
 DROVER_STORED(rollout::WriteMarks, is_read, indexes)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created, sections_at_stop,
               marks, marks_at_stop)
 DROVER_STORED(rollout::Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations,
               copies, restore, basis, start_uuid, expected, reverts, nothing_pending, first_attempt,
-              documents_of_first_attempt)
+              documents_of_first_attempt, keeps_writes, has_writes, attempt_has_served)
 DROVER_STORED(rollout::HopNeed, kind, text, names)
 DROVER_STORED(rollout::Hop, from, to, needs)
 DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings,
@@ -90,7 +89,8 @@ DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, rol
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
               restores_image, added, checks_start, home, baseline, no_return, needed_plugins,
-              tracked_file, container, recreates, data_was_replaced, had_no_data, data_version)
+              tracked_file, container, recreates, data_was_replaced, had_no_data, data_version,
+              repo_paths)
 DROVER_STORED(rollout::NodeAccess, security, tls)
 DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins,
               access)
@@ -122,7 +122,7 @@ DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, v
               node, unclean_stop, crashed, backup, aside, container, skipped, held, restoring,
               progress_mark, progress_at, wait, failure, attempts, late_stops, step_since,
               operated_at, join_error, booting, start_check, return_step, half_restored,
-              return_backup, watch, new_security)
+              return_backup, watch, new_security, closed)
 DROVER_STORED(rollout::NodeWatch, serving_since, silent_since, retried_at, needs_restart,
               endpoint_was_down)
 DROVER_STORED(rollout::StartCheck, verdict, evidence, remedy, has_started, needs_login)
@@ -136,13 +136,13 @@ DROVER_STORED(rollout::SetImage, service, image, expect, along, or_leave)
 DROVER_STORED(rollout::RestoreFile, operation_id)
 DROVER_STORED(rollout::Kept, paths, image, image_id, in_file, data_was_replaced)
 DROVER_STORED(rollout::StopService, service, timeout, process, kept, by_engine)
-DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former, backup)
+DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former, backup, closed)
 DROVER_STORED(rollout::CopyVolume, service, path, name, or_configured, purpose)
 DROVER_STORED(rollout::ReleaseBackup, service, name)
 DROVER_STORED(rollout::RestoreVolume, service, path, name, aside)
 DROVER_STORED(rollout::SetAsideVolume, service, path, name)
 DROVER_STORED(rollout::RunHook, name, part, cluster, node, service, key, serving)
-DROVER_STORED(rollout::TrialStart, service, image, data_paths, empty_data, backup, timeout)
+DROVER_STORED(rollout::TrialStart, service, image, data_paths, empty_data, backup, timeout, closed)
 DROVER_STORED(rollout::CompareVolume, service, name, use)
 DROVER_STORED(rollout::RestoreContainer, volume, image_id, keep_data, unless)
 DROVER_STORED(rollout::AwaitAnswer, service, port, path, timeout)
@@ -159,6 +159,7 @@ DROVER_STORED(rollout::RetryFailedShards, only_unassigned)
 DROVER_STORED(rollout::RegisterRepository, name, type, settings)
 DROVER_STORED(rollout::RestoreSnapshot, repository, snapshot, indices, global_state, rest)
 DROVER_STORED(rollout::RestoreMetadata, repositories, closed_indices)
+DROVER_STORED(rollout::CopyWrites, stage)
 DROVER_STORED(rollout::AddVotingExclusion, nodes)
 DROVER_STORED(rollout::StopPolicies, names)
 DROVER_STORED(rollout::StartPolicies, names)
@@ -185,15 +186,17 @@ DROVER_STORED(rollout::Prospects, rollback_tier, skip_obstacles)
 DROVER_STORED(rollout::OutcomeSummary, routine, documents, indexes)
 DROVER_STORED(rollout::DrainState, stage, gate_passed_at, confirmed_at, drained_at, until,
               had_map_count, host_problem, action, action_result, boot_id)
-DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
+DROVER_STORED(rollout::RefillState, repository_registered, restored_groups, awaits_primaries)
 DROVER_STORED(rollout::PendingCleanup, settings_, exclusions_, stopped_policies_, policies_stopped_)
 DROVER_STORED(rollout::MemberHooks, stage, next, failures, refusals, operation, not_before)
 DROVER_STORED(rollout::PendingUndo, hook, key, node, node_id, host, project, service, due_since,
               serving, next_try, left_out, unverified, error, output)
 DROVER_STORED(rollout::HookState, members, pending, timeouts)
 // The plan, the checks and the inventory have rows of their own.
-DROVER_STORED(rollout::CopyResult, finished, problems, is_final)
-DROVER_STORED(rollout::RetainedWrites, restored, state, copy)
+DROVER_STORED(rollout::CopyResult, finished, problems, is_final, deferred, of_plugins, copied,
+              deleted)
+DROVER_STORED(rollout::RetainedWrites, restored, state, copy, closing, was_opened, is_exact,
+              needs_open_copy)
 DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
               refused, changes, batch, members, companions, cleanup, hooks, clear_archived,
               lost_settings, no_return_announced, snapshot, snapshot_done, rolling, restoring,

@@ -159,17 +159,10 @@ class RandomPast {
     ++live->shard.term;
     if (is_snapshot) Restore(live->shard, backup, reuses_metadata ? earlier_.term : backup.term);
     after_rollback_ = true;
-    const uint64_t first_term = live->shard.term;
-    Disturb();
+    // Only the marks of a closed cluster are from before the first client.
+    is_exact_ = Happens(2);
+    if (!is_exact_) Disturb();
     restored_ = MarksOf(live);
-    // Failed writes, and those between the requests, widen the bounds. A primary may have moved.
-    if (rollout::ShardMark& mark = restored_.indexes["logs"].shards[0];
-        is_snapshot && mark.term == first_term && !Happens(4)) {
-      mark.is_first_term = true;
-      mark.least_restored =
-          backup.operations - std::min<uint64_t>(backup.operations, random_() % 3);
-      mark.most_restored = backup.operations + (is_quiet ? 0 : random_() % 3);
-    }
     Disturb();
     live->before_request = [this] {
       if (Happens(8)) Disturb();
@@ -196,7 +189,7 @@ class RandomPast {
       const ShardCopyOrder order{{"logs", "", settings, {}, {}},
                                  {true, settings},
                                  0,
-                                 {shard.backup, shard.retained, restored_.Of("logs", 0)},
+                                 {shard.backup, shard.retained, restored_.Of("logs", 0), is_exact_},
                                  [](Millis /*delay*/) { return OkStatus(); }};
       const auto access = [this](bool /*has_failed*/) { return Connect(retained); };
       if (!CopyShard(access, Connect(live), order, &result).ok()) return false;
@@ -267,6 +260,7 @@ class RandomPast {
   bool after_rollback_ = false;
   ModelShard earlier_;
   rollout::WriteMarks marks_, restored_;
+  bool is_exact_ = false;
 };
 
 TEST(KeptWritesPropertyTest, NoDocumentOfAClientIsChangedOrDeleted) {

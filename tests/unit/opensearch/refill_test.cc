@@ -30,11 +30,6 @@ class FilledCluster final : public UnusedClusterApi {
     done.push_back(line);
     return restoring;
   }
-  Status SaveWrites(const std::string&, const std::vector<std::string>& indexes) override {
-    for (const std::string& index : indexes) done.push_back("save " + index);
-    if (saving.ok()) restoring = OkStatus();
-    return saving;
-  }
   std::optional<bool> IsAdmin() override { return admin; }
   Status ReloadSecurity() override { return security; }
 
@@ -42,7 +37,7 @@ class FilledCluster final : public UnusedClusterApi {
   Status security;
   rollout::ClusterObservation observation;
   rollout::SnapshotView snapshot;
-  Status deletion, restoring, saving;
+  Status deletion, restoring;
   std::vector<std::string> done;
 };
 
@@ -112,30 +107,25 @@ TEST_F(RefillCluster, NothingIsDeletedForASnapshotThatCannotBeRestored) {
   EXPECT_THAT(cluster.done, IsEmpty());
 }
 
-TEST_F(RefillCluster, WhatAClientMadeIsSavedFirstAndNeverDeleted) {
+TEST_F(RefillCluster, WhatAClientMadeIsNamedAndNeverDeleted) {
   order.rest = true;
   Add("logs", kAfter);
-  cluster.saving = Unavailable("no answer");
-  EXPECT_EQ(RefillFromSnapshot(cluster, order), cluster.saving);
-  cluster.saving = OkStatus();
-  EXPECT_TRUE(RefillFromSnapshot(cluster, order).ok());
-  EXPECT_THAT(cluster.done,
-              ElementsAre("save logs", "save logs", "restore with state .kibana_1 logs"));
+  EXPECT_THAT(Message(RefillFromSnapshot(cluster, order)), HasSubstr("have created index logs,"));
+  EXPECT_THAT(cluster.done, IsEmpty());
 }
 
-TEST_F(RefillCluster, OnlyAClientsNewIndexGivesWayToAnAlias) {
+TEST_F(RefillCluster, AClientsNewIndexInPlaceOfAnAliasIsNamed) {
   Add("audit", kAfter);
   Add("audit-000001", kAfter);
   Add("audit-000007", kBefore);
-  for (const auto& [refusal, saved] :
-       {std::pair("[audit (alias of [audit-000007/x]) conflicts with index]", "save audit"),
+  for (const auto& [refusal, named] :
+       {std::pair("[audit (alias of [audit-000007/x]) conflicts with index]", "index audit,"),
         std::pair("alias [audit] has more than one write index [audit-000007,audit-000001]",
-                  "save audit-000001")}) {
+                  "index audit-000001,")}) {
     cluster.done.clear();
     cluster.restoring = FailedPrecondition(refusal);
-    EXPECT_TRUE(RefillFromSnapshot(cluster, order).ok());
-    EXPECT_THAT(cluster.done,
-                ElementsAre("restore with state .kibana_1", saved, "restore with state .kibana_1"));
+    EXPECT_THAT(Message(RefillFromSnapshot(cluster, order)), HasSubstr(named));
+    EXPECT_THAT(cluster.done, ElementsAre("restore with state .kibana_1"));
   }
 }
 

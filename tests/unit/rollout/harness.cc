@@ -114,7 +114,10 @@ void Harness::Run(const std::function<bool()>& until) {
   for (int steps = 0; steps < 2000 && !actions.empty(); ++steps) {
     if (until && until()) return;
     const Outstanding action = Next();
-    if (std::holds_alternative<CancelOperation>(action.action)) continue;
+    const auto* copy = std::get_if<CopyWrites>(&action.action);
+    if (std::holds_alternative<CancelOperation>(action.action) ||
+        (copy != nullptr && copy->stage == CopyStage::kPrepare))
+      continue;
     if (const auto* timer = std::get_if<SetTimer>(&action.action)) {
       now_ = std::max(now_, timer->at);
     }
@@ -267,6 +270,7 @@ struct Model {
     h.restored.push_back(order);
     return CallEnded{action.id, Silence()};
   }
+  EventBody operator()(const CopyWrites&) { return CopyEnded{action.id}; }
   EventBody operator()(const RetryFailedShards&) { return CallEnded{action.id, ""}; }
   EventBody operator()(const AddVotingExclusion& add) {
     h.exclusions = add.nodes;
@@ -397,6 +401,7 @@ struct Model {
         member.container->image = member.file_image;
         member.container->image_id = up.kept.image_id;
         member.container->started_at = h.now_;
+        member.container->closed = up.closed;
       }
       end->container_id = member.container->id;
       using Boot = Harness::Member::Boot;

@@ -45,42 +45,26 @@ Exit CopyWrites(Session& session, const std::string& cluster) {
 
 }  // namespace
 
-Exit RollBackAndKeepWrites(Session& session, const std::string& cluster, const RollBackArgs& args,
-                           const std::function<Exit()>& roll_back) {
+std::optional<Exit> KeepWritesLater(Session& session, const std::string& cluster,
+                                    const RollBackArgs& args) {
   v1::KeepWritesResponse plan;
   if (const grpc::Status status = CallKeepWrites(session, cluster, /*dry_run=*/true, plan);
       !status.ok()) {
     session.Fail("no write can be kept now: " + status.error_message());
-    // Only an unreachable host or cluster is likely to pass.
-    session.Say(status.error_code() == grpc::StatusCode::UNAVAILABLE
-                    ? "Nothing was changed. Every rollback retains the newer data, so "
-                      "--keep-writes also works later."
-                    : "Nothing was changed.");
+    session.Say("Nothing was changed.");
     return Exit::kRefused;
   }
+  if (plan.rollback().empty()) return std::nullopt;
   SayNotes(session, plan);
   if (plan.is_complete()) {
     session.Say(cluster + " is rolled back, and there are no further writes to keep.");
     return session.Show(plan, {});
   }
-  if (plan.rollback().empty()) {
-    session.keeps_writes() = true;
-    const Exit exit = roll_back();
-    if (exit == Exit::kWatchEnded || exit == Exit::kPaused)
-      session.Say("No writes were copied. After the rollback: " + printed::KeepWrites(cluster),
-                  Tone::kWarn);
-    if (args.plan_only || (exit != Exit::kOk && exit != Exit::kProblems)) return exit;
-    // A rollback that only ends the upgrade, or rebuilds nodes from replicas, has lost nothing.
-    if (CallKeepWrites(session, cluster, /*dry_run=*/true, plan).ok() &&
-        (plan.rollback().empty() || plan.is_complete()))
-      return exit;
-    session.Explain({Line(), Line("Keep the writes since the backup", Tone::kBold)});
-    const Exit copied = CopyWrites(session, cluster);
-    return copied == Exit::kOk ? exit : copied;
-  }
-  session.Say(cluster +
-              " is rolled back. Drover copies the writes since the backup from the retained data " +
-              Sanitize(plan.retained()) + ", while search stays up.");
+  if (args.detach)
+    return session.Fail("this copy works only while the command runs, so omit --detach");
+  session.Say(cluster + " is rolled back. Drover merges the writes in the retained data " +
+              Sanitize(plan.retained()) +
+              " with those that clients have made since, while search stays up.");
   if (args.plan_only) return session.Show(plan, {});
   return session.Confirm("\nCopy them now?", args.yes) ? CopyWrites(session, cluster)
                                                        : Exit::kError;

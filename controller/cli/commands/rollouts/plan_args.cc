@@ -253,7 +253,7 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
       ->type_name("VERSION")
       ->Repeatable();
   sub->add_flag("--accept-no-return", args.accept_no_return,
-                "In a major upgrade, do not pause while a rollback still loses nothing");
+                "In a major upgrade, do not pause while a rollback still keeps search up");
   sub->add_flag("--one-hop", args.one_hop, "Refuse an upgrade that needs an intermediate version");
   sub->add_option("--image", args.image,
                   "Full target image reference, in which {version} is replaced (default: the "

@@ -78,16 +78,15 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   if (const grpc::Status found = FindCluster(session, cluster); !found.ok())
     return session.Fail(found);
   RollBackArgs args = given;
-  if (args.keep_writes && args.detach)
-    return session.Fail("--keep-writes works only while the command runs, so omit --detach");
-  if (std::exchange(args.keep_writes, false)) {
+  if (args.keep_writes && args.discard_writes)
+    return session.Fail("--keep-writes and --discard-writes exclude each other; give one of them");
+  if (args.keep_writes) {
     // The copy is checked first, and may need the certificate.
     if (!args.plan_only && !args.admin.certificate.empty()) {
       const StatusOr<bool> stored = StoreAdminCertificateOf(session, cluster, args);
       if (!stored.ok()) return session.Fail(stored.status());
     }
-    return RollBackAndKeepWrites(session, cluster, args,
-                                 [&] { return RollBackLastUpgrade(session, args); });
+    if (const std::optional<Exit> exit = KeepWritesLater(session, cluster, args)) return *exit;
   }
   args.id.clear();
   args.cluster = cluster;
@@ -96,6 +95,7 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   RoutedCommand command;
   command.request.mutable_goal()->set_cluster(cluster);
   command.request.mutable_goal()->set_kind(v1::ROLLOUT_KIND_ROLLBACK);
+  if (args.discard_writes) command.request.set_discard_writes(true);
   command.plan = [&](const v1::FindRouteResponse* route, bool /*is_first*/) {
     const bool ends = route != nullptr && route->needs_continue();
     args.ends = ends ? route->rollout().id() : "";
@@ -130,6 +130,7 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   if (!args.cluster.empty()) request.set_cluster(args.cluster);
   request.set_tier(args.tier);
   request.set_revert(args.revert);
+  if (args.discard_writes) request.set_discard_writes(true);
   if (!args.ends.empty()) request.set_ends(args.ends);
   for (const std::string& check : args.waive.checks) request.add_waive(check);
   request.set_waive_reason(args.waive.reason);
@@ -164,6 +165,9 @@ void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
                     "snapshot into a new cluster (default: the best available)")
         ->type_name("N");
   }
+  sub->add_flag("--discard-writes", args.discard_writes,
+                args.revert ? "Give up what clients have written since the rollback"
+                            : "Give exactly the backup, without what clients have written since");
   AddWaive(sub, args.waive);
   sub->add_flag("--dry-run,--plan", args.plan_only, "Show the plan, and change nothing");
   if (!args.revert) AddAdminCertificateOptions(sub, args.admin);
@@ -174,12 +178,12 @@ void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
 void AddRollBack(ArgParser& app, Command& selected) {
   auto args = std::make_shared<RollBackArgs>();
   ArgParser* sub =
-      app.add_subcommand("rollback", "Roll back the last upgrade, after showing any data loss");
+      app.add_subcommand("rollback", "Roll back the last upgrade, and keep the writes since");
   AddName(sub, "name", args->id, "CLUSTER", "Cluster name");
   AddRollBackOptions(sub, *args);
   AddContinue(sub, args->may_continue);
   sub->add_flag("--keep-writes", args->keep_writes,
-                "Afterwards, copy what was written since the backup into the restored cluster");
+                "After a rollback, copy the writes that it has not kept into the open cluster");
   OnRun(sub, selected, args, &RollBackLastUpgrade);
   Declare(sub, selected, {.path = local::PathUse::kHistory});
 }

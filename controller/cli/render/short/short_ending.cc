@@ -185,7 +185,7 @@ std::string LabelOfAction(const v1::Action& action, const v1::Rollout& rollout) 
       {v1::ACTION_PURPOSE_UPGRADE_REMAINING, "To upgrade the other nodes"},
       {v1::ACTION_PURPOSE_END_MAINTENANCE, "To end the maintenance"},
       {v1::ACTION_PURPOSE_FIX_CLUSTER_FILE, "If its endpoints have changed"},
-      {v1::ACTION_PURPOSE_KEEP_WRITES, "To keep the lost writes"},
+      {v1::ACTION_PURPOSE_KEEP_WRITES, "To copy the missing writes"},
       {v1::ACTION_PURPOSE_UNDO_HOOKS, "To undo the hooks"},
       {v1::ACTION_PURPOSE_WAIVE_UNDO, "If you undid the hooks by hand"}};
   const v1::ActionPurpose purpose = action.purpose();
@@ -197,8 +197,7 @@ std::string LabelOfAction(const v1::Action& action, const v1::Rollout& rollout) 
   return Sanitize(action.text().substr(0, (action.text() + " ").find(". ")));
 }
 
-std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& path,
-                                const View& view) {
+std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& path) {
   std::vector<NextStep> steps;
   const bool done = HasReachedTarget(rollout);
   const bool is_chosen = !rollout.next_steps().empty();
@@ -214,7 +213,7 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
   }
   for (const v1::Action& action : rollout.actions()) {
     if (is_chosen && (action.purpose() == v1::ACTION_PURPOSE_UNDO_HOOKS ||
-                      (action.purpose() == v1::ACTION_PURPOSE_KEEP_WRITES && !view.keeps_writes)))
+                      action.purpose() == v1::ACTION_PURPOSE_KEEP_WRITES))
       steps.push_back({LabelOfAction(action, rollout), action.command()});
   }
   auto at = done ? steps.begin() : steps.end();
@@ -292,7 +291,7 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
   for (const v1::PendingUndo& undo : rollout.pending_undo()) {
     AppendWrapped(out, undo.text(), 2, Tone::kWarn, view);
   }
-  AppendNextSteps(out, NextSteps(rollout, path, view),
+  AppendNextSteps(out, NextSteps(rollout, path),
                   !HasReachedTarget(rollout) && rollout.next_steps().empty(), view);
   return out;
 }

@@ -148,6 +148,8 @@ std::string RestoreInWords(const v1::Plan& plan) {
 
 std::string DowntimeInWords(const v1::Plan& plan) {
   if (!plan.has_downtime()) return plan.companions().empty() ? "none" : "none for search";
+  if (!plan.undoes().empty() && plan.strategy() == v1::STRATEGY_FULL)
+    return "search is unavailable for about " + Brief(ToMillis(plan.expected()));
   return std::string("search is unavailable while ") +
          (plan.members_size() == 1               ? "the node restarts"
           : plan.strategy() == v1::STRATEGY_FULL ? "the nodes restart"
@@ -206,13 +208,7 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
   } else {
     row("Restores",
         RestoreInWords(plan) + (view.in_fleet ? "" : "; the current data is kept aside"));
-    row("Data", plan.loss(), Tone::kWarn);
-    if (plan.can_keep_writes())
-      row("Writes", view.keeps_writes
-                        ? "are not lost after all: Drover then copies them back, while search is "
-                          "up; plugins' indexes, Dashboards' objects, templates and settings stay "
-                          "as in the backup"
-                        : "to keep them, add --keep-writes");
+    row("Data", plan.loss(), plan.keeps_writes() ? Tone::kPlain : Tone::kWarn);
   }
   view.in_fleet ? row("Impact", ImpactInWords(plan)) : row("Downtime", DowntimeInWords(plan));
   row("Dashboards", DashboardsInWords(plan));

@@ -45,6 +45,11 @@ std::optional<FinishedStep> StepOfEvent(const v1::Event& event, const v1::Rollou
   const std::string service = ServiceOfEvent(event, rollout, view);
   const std::string& kind = event.kind();
   if (kind == "snapshot.done") return {{"Took the snapshot"}};
+  if (kind == "writes.copied") {
+    const bool is_whole = EventField(event, "complete") == "true";
+    return {{is_whole ? "Copied the writes" : "Not all writes were copied",
+             is_whole ? Tone::kGood : Tone::kBad}};
+  }
   if (kind == "member.copied") return {{"Backed up the data of " + service}};
   if (kind == "member.volume") return {{"Replaced the data of " + service}};
   if (kind == "member.returned") return {{"Restored the container of " + service}};
@@ -73,9 +78,10 @@ std::optional<FinishedStep> StepOfEvent(const v1::Event& event, const v1::Rollou
 
 // Events that explain a delay, or that the outcome does not repeat.
 bool IsWorthANote(const v1::Event& event) {
-  static const std::set<std::string> kKinds = {"agent.lost",     "controller.recovered",
-                                               "member.unclean", "member.hook_skipped",
-                                               "member.differs", "rollout.waits"};
+  static const std::set<std::string> kKinds = {
+      "agent.lost",          "controller.recovered", "member.unclean",
+      "member.hook_skipped", "member.differs",       "rollout.waits",
+      "writes.copying",      "rollback.opening",     "rollback.opened"};
   return kKinds.contains(event.kind()) && EventField(event, "routine").empty();
 }
 
@@ -149,6 +155,7 @@ Lines StepLog::Describe(const v1::Event& event, const v1::Rollout& rollout, cons
     since = at;
   }
   const std::string to = EventField(event, "to");
+  if (event.kind() == "writes.copying") since = at;
   if (event.kind() == "member.step" && (to == "STOP" || to == "COPY" || to == "SET_IMAGE"))
     since = at;
   return out;

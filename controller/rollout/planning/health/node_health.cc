@@ -89,7 +89,8 @@ health::ContainerFacts FactsOf(const std::optional<ContainerView>& container, Ti
           .health_check_fails = container->health == "unhealthy",
           .age = now - container->started_at,
           .run = container->run.value_or(health::NodeRun()),
-          .health_output = container->health_output};
+          .health_output = container->health_output,
+          .closed = container->closed};
 }
 
 std::optional<bool> IsPortOpen(const ContainerView& container) {

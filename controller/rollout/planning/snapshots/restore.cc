@@ -251,14 +251,30 @@ bool IsClientsNewIndex(const IndexView& index, const SnapshotView& snapshot) {
          index.name != SavedWritesIndex(snapshot.name);
 }
 
+bool IsGivenUp(const ShardView& copy) {
+  return copy.primary && copy.state == ShardState::kUnassigned &&
+         copy.allocation_status == "deciders_no";
+}
+
+std::vector<std::string> FailedIndexes(const ClusterObservation& cluster) {
+  std::set<std::string> names;
+  for (const ShardView& copy : cluster.shards) {
+    if (IsGivenUp(copy)) names.insert(copy.index);
+  }
+  return {names.begin(), names.end()};
+}
+
 Refill PlanRefill(const RestoreSnapshot& order, const SnapshotView& snapshot,
                   const ClusterObservation& cluster, bool is_admin) {
   Refill refill;
+  const std::vector<std::string> failed = FailedIndexes(cluster);
   for (const std::string& name : WantedBy(order, snapshot, is_admin)) {
     const auto there = std::ranges::find(cluster.indices, name, &IndexView::name);
     if (there != cluster.indices.end()) {
-      if (!MadeAnew(*there, snapshot) || IsPluginLog(name)) continue;
-      if (!IsUserIndex(name)) refill.replaced.push_back(name);
+      const bool has_failed = !MadeAnew(*there, snapshot) && std::ranges::count(failed, name) > 0 &&
+                              std::ranges::count(order.indices, name) > 0;
+      if (!has_failed && (!MadeAnew(*there, snapshot) || IsPluginLog(name))) continue;
+      if (has_failed || !IsUserIndex(name)) refill.replaced.push_back(name);
     }
     refill.indices.push_back(name);
   }

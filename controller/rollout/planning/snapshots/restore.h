@@ -122,9 +122,10 @@ struct RestoreSnapshot {
 // Of a cluster that began empty and is filled from the snapshot.
 struct Refill {
   std::vector<std::string> indices;  // to be restored
-  // Of those, what the new cluster's plugins have made by themselves: it goes first.
+  // Of those, what the new cluster's plugins have made by themselves, and what has failed: it goes
+  // first.
   std::vector<std::string> replaced;
-  // What clients have created there in their place: its documents are saved before it goes.
+  // What clients have created there in their place, if the owner has opened the cluster.
   std::vector<std::string> in_the_way = {};
 };
 
@@ -135,6 +136,11 @@ struct Refill {
 // Every data stream is restored together with the global state.
 Refill PlanRefill(const RestoreSnapshot& order, const SnapshotView& snapshot,
                   const ClusterObservation& cluster, bool is_admin);
+
+// A primary that the cluster has given up; it does not come by itself.
+bool IsGivenUp(const ShardView& copy);
+// Those with such a primary. A restore deletes them, and begins again.
+std::vector<std::string> FailedIndexes(const ClusterObservation& cluster);
 
 // Whether a client has created the index in a cluster that is filled from the snapshot.
 bool IsClientsNewIndex(const IndexView& index, const SnapshotView& snapshot);

@@ -19,7 +19,9 @@ void AddUnattendedChecks(const Plan& plan, const World& world, std::vector<Check
 CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world);
 
 // U3, for the plan of an unattended rollback.
-CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& world);
+// `not_copied` are the changed indexes that a copy would not keep.
+CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& world,
+                               const std::vector<std::string>& not_copied = {});
 
 }  // namespace drover::rollout
 

@@ -1,0 +1,34 @@
+// Makes the definition of an index in a closed cluster equal to that of the retained one.
+
+#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_INDEX_H_
+#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_INDEX_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "controller/jobs/kept_writes/index_definition.h"
+
+namespace drover::jobs {
+
+// Each function may be repeated, and says in `omissions` what the cluster has rejected.
+
+// Without what would refuse or change the copied documents, such as its blocks and final pipeline.
+IndexDefinition WithoutObstacles(IndexDefinition index);
+
+// Opens the index, and lifts its blocks.
+Status Unblock(opensearch::RestClient& live, const std::string& index);
+// Before its documents: the settings of WithoutObstacles, and the mappings.
+Status PrepareIndex(opensearch::RestClient& live, const IndexDefinition& retained,
+                    std::vector<std::string>* omissions);
+// After them: all settings, and whether it is closed.
+Status FinishIndex(opensearch::RestClient& live, const IndexDefinition& retained,
+                   std::vector<std::string>* omissions);
+
+// Gives the alias the indexes and options of `wanted`, in one request.
+Status MatchAlias(opensearch::RestClient& live, const std::string& alias,
+                  const std::map<std::string, nlohmann::json>& wanted);
+
+}  // namespace drover::jobs
+
+#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_INDEX_H_

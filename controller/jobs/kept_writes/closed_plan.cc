@@ -1,0 +1,155 @@
+#include "controller/jobs/kept_writes/closed_plan.h"
+
+#include <algorithm>
+#include <iterator>
+#include <ranges>
+
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/rollback/unkept_history.h"
+
+namespace drover::jobs {
+namespace {
+
+using Names = std::vector<std::string>;
+
+// Whether it has all that the marks say.
+bool ContinuesFromMarks(const std::string& name, const rollout::WriteMarks& backup,
+                        const LiveState& live) {
+  if (!IsOfBackup(name, backup, live)) return false;
+  const std::vector<rollout::ShardMark>& shards = backup.indexes.at(name).shards;
+  for (size_t i = 0; i < shards.size(); ++i) {
+    if (!live.started.contains({name, i}) ||
+        live.marks.Of(name, i).operations < shards[i].operations)
+      return false;
+  }
+  return true;
+}
+
+// The marks of those indexes that both sides continue.
+rollout::WriteMarks SharedMarks(const rollout::WriteMarks& backup, const RetainedState& retained,
+                                const LiveState& live) {
+  const std::map<std::string, ChangedIndex> changes = ChooseShards(backup, retained.nodes);
+  rollout::WriteMarks shared = backup;
+  std::erase_if(shared.indexes, [&](const auto& one) {
+    const std::string& name = one.first;
+    return !retained.marks.indexes.contains(name) ||
+           retained.marks.indexes.at(name).uuid != one.second.uuid ||
+           (changes.contains(name) && changes.at(name).is_rewound) ||
+           !ContinuesFromMarks(name, backup, live);
+  });
+  return shared;
+}
+
+// By data stream, the oldest first.
+std::map<std::string, Names> BackingByStream(const RetainedState& retained) {
+  std::map<std::string, Names> streams;
+  for (const auto& [name, index] : retained.indexes) {
+    if (!index.stream.empty()) streams[index.stream].push_back(name);
+  }
+  return streams;
+}
+
+// Only a rollover adds a backing index, and only the newest takes new documents.
+bool MustReplaceStream(const Names& wanted, const Names& present, const rollout::WriteMarks& backup,
+                       const rollout::WriteMarks& shared, const LiveState& live) {
+  const auto cannot_follow = [&](const std::string& name) {
+    return live.marks.indexes.contains(name)
+               ? IsOfBackup(name, backup, live) && !shared.indexes.contains(name)
+               : name < present.back();
+  };
+  return !present.empty() &&
+         (present.back() > wanted.back() || std::ranges::any_of(wanted, cannot_follow));
+}
+
+void EstimateSize(const std::string& name, const RetainedState& retained, IndexWork* work) {
+  for (const ChangedShard& shard : work->shards) {
+    const auto& sizes = retained.nodes[shard.node].sizes;
+    const auto size = sizes.find({name, shard.shard});
+    if (size == sizes.end() || size->second.documents == 0) continue;
+    const uint64_t count =
+        std::min(shard.retained.operations - shard.backup.operations, size->second.documents);
+    work->documents += count;
+    work->bytes += count * (size->second.bytes / size->second.documents);
+  }
+}
+
+}  // namespace
+
+bool IsOfBackup(const std::string& name, const rollout::WriteMarks& backup, const LiveState& live) {
+  return backup.indexes.contains(name) && live.marks.indexes.contains(name) &&
+         backup.indexes.at(name).created == live.marks.indexes.at(name).created;
+}
+
+bool WasDeleted(const std::string& name, const rollout::WriteMarks& backup,
+                const RetainedState& retained) {
+  using opensearch::At;
+  const auto is_its_grave = [&](const nlohmann::json& one) {
+    // The backup also has the indexes that were created after its marks.
+    return backup.indexes.contains(name)
+               ? At(one, {"index", "index_uuid"}) == backup.indexes.at(name).uuid
+               : At(one, {"index", "index_name"}) == name;
+  };
+  const nlohmann::json& graves = At(retained.metadata, {"index-graveyard", "tombstones"});
+  return std::any_of(graves.begin(), graves.end(), is_its_grave);
+}
+
+bool IsOtherCluster(const rollout::WriteMarks& backup, const RetainedState& retained) {
+  const auto was_there = [&](const auto& one) {
+    const auto now = retained.marks.indexes.find(one.first);
+    return (now != retained.marks.indexes.end() && now->second.uuid == one.second.uuid) ||
+           WasDeleted(one.first, backup, retained);
+  };
+  return !backup.indexes.empty() && std::ranges::none_of(backup.indexes, was_there);
+}
+
+uint64_t DocumentsOf(const std::string& index, const LiveState& live) {
+  uint64_t count = 0;
+  for (auto it = live.sizes.lower_bound({index, 0});
+       it != live.sizes.end() && it->first.first == index; ++it)
+    count += it->second.documents;
+  return count;
+}
+
+std::optional<uint64_t> DocumentsOf(const std::string& index, const RetainedState& retained) {
+  const rollout::IndexMarks& marks = retained.marks.indexes.at(index);
+  uint64_t count = 0;
+  for (size_t shard = 0; shard < marks.shards.size(); ++shard) {
+    const std::optional<size_t> node = NewestCopy(retained.nodes, {index, shard}, marks.uuid);
+    if (!node || !retained.nodes[*node].sizes.contains({index, shard})) return std::nullopt;
+    count += retained.nodes[*node].sizes.at({index, shard}).documents;
+  }
+  return count;
+}
+
+ClosedPlan PlanClosedCopy(const rollout::WriteMarks& backup, const RetainedState& retained,
+                          const LiveState& live) {
+  ClosedPlan plan;
+  rollout::WriteMarks shared = SharedMarks(backup, retained, live);
+  Names present;
+  std::ranges::copy(live.marks.indexes | std::views::keys, std::back_inserter(present));
+  for (const auto& [stream, wanted] : BackingByStream(retained)) {
+    if (!MustReplaceStream(wanted, rollout::BackingIndices(stream, present), backup, shared, live))
+      continue;
+    plan.replaced_streams.insert(stream);
+    for (const std::string& name : wanted) shared.indexes.erase(name);
+  }
+  std::map<std::string, ChangedIndex> changes = ChooseShards(shared, retained.nodes);
+  for (const auto& [name, marks] : retained.marks.indexes) {
+    if (IsSystemIndex(name, marks) || !retained.indexes.contains(name)) continue;
+    // A searchable snapshot cannot change, and a temporary node cannot open it.
+    if (opensearch::At(retained.indexes.at(name).settings, {"index.store.type"}) ==
+            "remote_snapshot" &&
+        IsOfBackup(name, backup, live) && backup.indexes.at(name).uuid == marks.uuid)
+      continue;
+    const bool is_whole = !shared.indexes.contains(name);
+    if (!is_whole && !changes.contains(name) && shared.indexes.at(name).revision == marks.revision)
+      continue;
+    IndexWork& work = plan.indexes[name] = {changes[name].shards, changes[name].gap, is_whole,
+                                            is_whole && IsOfBackup(name, backup, live)};
+    EstimateSize(name, retained, &work);
+  }
+  return plan;
+}
+
+}  // namespace drover::jobs

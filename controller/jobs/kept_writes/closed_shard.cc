@@ -1,0 +1,285 @@
+#include "controller/jobs/kept_writes/closed_shard.h"
+
+#include <algorithm>
+#include <future>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "controller/jobs/kept_writes/not_kept.h"
+#include "controller/jobs/kept_writes/shard_copy.h"
+#include "controller/opensearch/documents/bulk_writer.h"
+#include "controller/opensearch/documents/page_reader.h"
+#include "controller/opensearch/observe.h"
+#include "controller/opensearch/parse/json_access.h"
+
+namespace drover::jobs {
+namespace {
+
+using nlohmann::json;
+using opensearch::At;
+using opensearch::Documents;
+using opensearch::StoredDocument;
+using opensearch::WriteResult;
+
+// Well within search.max_buckets.
+constexpr uint64_t kMostBuckets = 10'000;
+constexpr uint64_t kSmallestBucket = 8;
+constexpr int kMostVersionSteps = 100;
+
+class ClosedShardCopier {
+ public:
+  ClosedShardCopier(const NodeAccess& retained, opensearch::RestClient& live,
+                    const ClosedShardOrder& order, control::v1::KeptIndex* result)
+      : retained_(retained), live_(live), order_(order), result_(*result) {}
+
+  Status Run() {
+    const uint64_t mark = order_.shard.backup.operations;
+    DROVER_ASSIGN_OR_RETURN(const uint64_t seen, CopyAboveMark());
+    // A deletion takes a sequence number too, and leaves no document with it.
+    if (order_.only_adds || order_.shard.backup == rollout::ShardMark() ||
+        seen == order_.shard.retained.operations - mark)
+      return OkStatus();
+    DROVER_ASSIGN_OR_RETURN(bool has_more, HasMoreDocuments());
+    if (!has_more) return OkStatus();
+    uint64_t interval = kSmallestBucket;
+    while (interval * kMostBuckets < mark) interval *= kMostBuckets;
+    DROVER_RETURN_IF_ERROR(DeleteBelowMark(0, mark, interval));
+    DROVER_ASSIGN_OR_RETURN(has_more, HasMoreDocuments());
+    // The backup also has what was written after its mark.
+    return has_more ? DeleteAbsent(OperationsBetween(mark, INT64_MAX)) : OkStatus();
+  }
+
+ private:
+  [[nodiscard]] std::string IndexPath() const {
+    return "/" + opensearch::Escape(order_.index.name);
+  }
+
+  [[nodiscard]] std::string SearchOptions() const {
+    const std::string pipeline = opensearch::WithoutPipeline(order_.index.settings);
+    return "preference=_shards:" + std::to_string(order_.shard.shard) +
+           (pipeline.empty() ? "" : "&" + pipeline);
+  }
+
+  [[nodiscard]] json TargetOf(const StoredDocument& document) const {
+    json target = {{"_index", order_.index.name}, {"_id", document.id}};
+    if (document.routing) target["routing"] = *document.routing;
+    return target;
+  }
+
+  StatusOr<uint64_t> CopyAboveMark() {
+    ShardReader reader(retained_,
+                       {order_.index.name, order_.index.settings, order_.shard.shard,
+                        order_.shard.backup.operations, order_.shard.retained.operations},
+                       /*with_source=*/true);
+    uint64_t seen = 0;
+    for (StatusOr<Documents> page = reader.Next(); !page.ok() || !page->empty();) {
+      DROVER_RETURN_IF_ERROR(page.status());
+      seen += page->size();
+      if (const size_t unread =
+              std::erase_if(*page, [](const auto& one) { return one.source.empty(); }))
+        NoteNotKept("the retained data does not return them: " + reader.last_failure(), unread,
+                    false, &result_);
+      auto next = std::async(std::launch::async, [&reader] { return reader.Next(); });
+      DROVER_RETURN_IF_ERROR(order_.index.stream.empty() ? WriteVersions(*std::move(page))
+                                                         : WriteToStream(*std::move(page)));
+      page = next.get();
+    }
+    return seen;
+  }
+
+  // Sends an action for each document, and returns those with a conflict.
+  StatusOr<Documents> Send(Documents documents,
+                           const std::function<std::string(const StoredDocument&)>& action) {
+    std::vector<std::string> actions;
+    actions.reserve(documents.size());
+    for (const StoredDocument& one : documents) actions.push_back(action(one));
+    DROVER_ASSIGN_OR_RETURN(const auto results, WriteInBulk(live_, actions, order_.go_on));
+    Documents conflicts;
+    for (size_t i = 0; i < results.size(); ++i) {
+      const WriteResult& one = results[i];
+      if (one.IsConflict()) {
+        conflicts.push_back(std::move(documents[i]));
+      } else if (!one.IsDone()) {
+        NoteRejected(one, &result_);
+      } else if (one.result == "deleted") {
+        result_.set_deleted(result_.deleted() + 1);
+      } else {
+        result_.set_created(result_.created() + 1);
+      }
+    }
+    return conflicts;
+  }
+
+  StatusOr<Documents> Delete(const Documents& documents) {
+    return Send(documents, [this](const StoredDocument& one) {
+      return opensearch::BulkAction("delete", TargetOf(one), "");
+    });
+  }
+
+  Status WriteVersions(Documents page) {
+    const auto action = [this](const StoredDocument& one) {
+      json target = TargetOf(one);
+      target["version"] = one.version;
+      target["version_type"] = order_.only_adds ? "external" : "external_gte";
+      return opensearch::BulkAction("index", target, one.source);
+    };
+    DROVER_ASSIGN_OR_RETURN(page, Send(std::move(page), action));
+    if (order_.only_adds) result_.set_present(result_.present() + page.size());
+    if (order_.only_adds || page.empty()) return OkStatus();
+    // These were deleted and created again, with a lower version. A deletion keeps its own for
+    // this long.
+    const char* setting = "index.gc_deletes";
+    const std::string path = IndexPath() + "/_settings";
+    DROVER_RETURN_IF_ERROR(ChangeDefinition(live_, "PUT", path, {{setting, "-1"}}));
+    const uint64_t deleted = result_.deleted();
+    StatusOr<Documents> left = Delete(page);
+    result_.set_deleted(deleted);
+    if (left.ok()) left = Send(std::move(page), action);
+    DROVER_RETURN_IF_ERROR(
+        ChangeDefinition(live_, "PUT", path, {{setting, At(order_.index.settings, {setting})}}));
+    DROVER_RETURN_IF_ERROR(left.status());
+    if (!left->empty())
+      NoteNotKept("they cannot get their versions", left->size(), false, &result_);
+    return OkStatus();
+  }
+
+  // A stream takes only new documents, and its indexes only updates, which add one to the version.
+  Status WriteToStream(Documents page) {
+    if (order_.takes_new) {
+      Documents updated;
+      std::ranges::copy_if(page, std::back_inserter(updated),
+                           [](const StoredDocument& one) { return one.version > 1; });
+      DROVER_ASSIGN_OR_RETURN(page, Send(std::move(page), [this](const StoredDocument& one) {
+                                json target = TargetOf(one);
+                                target["_index"] = order_.index.stream;
+                                return opensearch::BulkAction("create", target, one.source);
+                              }));
+      std::erase_if(page, [](const StoredDocument& one) { return one.version > 1; });
+      if (order_.only_adds) return OkStatus();
+      std::ranges::move(updated, std::back_inserter(page));
+    }
+    const uint64_t created = result_.created();
+    for (int step = 0; step < kMostVersionSteps && !page.empty(); ++step) {
+      DROVER_ASSIGN_OR_RETURN(page, UpdateInStream(std::move(page)));
+      if (step == 0 && !order_.takes_new) result_.set_updated(result_.updated() + page.size());
+    }
+    result_.set_created(created);
+    return OkStatus();
+  }
+
+  // Returns those that it has written.
+  StatusOr<Documents> UpdateInStream(Documents page) {
+    DROVER_ASSIGN_OR_RETURN(const auto found, GetDocuments(live_, order_.index.name, page, true));
+    Documents outdated;
+    for (size_t i = 0; i < page.size(); ++i) {
+      const auto& present = found[i];
+      if (!present && !order_.takes_new)
+        NoteNotKept("its data stream has rolled over in the restored cluster", 1, false, &result_);
+      if (!present || (present->source == page[i].source && present->version >= page[i].version))
+        continue;
+      page[i].sequence = present->sequence;
+      page[i].term = present->term;
+      outdated.push_back(std::move(page[i]));
+    }
+    const uint64_t rejected = result_.not_kept();
+    DROVER_RETURN_IF_ERROR(
+        Send(outdated, [this](const StoredDocument& one) {
+          json target = TargetOf(one);
+          target.update({{"if_seq_no", one.sequence}, {"if_primary_term", one.term}});
+          return opensearch::BulkAction("index", target, one.source);
+        }).status());
+    return result_.not_kept() == rejected ? outdated : Documents();
+  }
+
+  // Once the live shard has every retained document, equal counts mean equal documents.
+  StatusOr<bool> HasMoreDocuments() {
+    DROVER_RETURN_IF_ERROR(ChangeDefinition(live_, "POST", IndexPath() + "/_refresh"));
+    DROVER_ASSIGN_OR_RETURN(const auto retained, retained_(/*has_failed=*/false));
+    DROVER_ASSIGN_OR_RETURN(const uint64_t wanted,
+                            CountChanged(*retained, order_.index.name, order_.shard.shard, 0));
+    DROVER_ASSIGN_OR_RETURN(const uint64_t present,
+                            CountChanged(live_, order_.index.name, order_.shard.shard, 0));
+    return present != wanted || result_.not_kept() > 0;
+  }
+
+  // The number of documents by the first sequence number of each bucket.
+  StatusOr<std::map<uint64_t, uint64_t>> Histogram(opensearch::RestClient& client, uint64_t from,
+                                                   uint64_t to, uint64_t interval) const {
+    const json buckets = {{"field", "_seq_no"}, {"interval", interval}, {"min_doc_count", 1}};
+    const json search = {{"size", 0},
+                         {"query", OperationsBetween(from, to)},
+                         {"aggs", {{"numbers", {{"histogram", buckets}}}}}};
+    DROVER_ASSIGN_OR_RETURN(
+        const json answer,
+        AskForDocuments(
+            client, "POST",
+            IndexPath() + "/_search?allow_partial_search_results=false&" + SearchOptions(),
+            opensearch::Dump(search)));
+    std::map<uint64_t, uint64_t> counts;
+    for (const json& bucket : At(answer, {"aggregations", "numbers", "buckets"})) {
+      counts[static_cast<uint64_t>(opensearch::Number(At(bucket, {"key"})))] =
+          opensearch::Unsigned(At(bucket, {"doc_count"}));
+    }
+    return counts;
+  }
+
+  // An update has taken a document from below the mark on both sides, so only deletions differ.
+  Status DeleteBelowMark(uint64_t from, uint64_t to, uint64_t interval) {
+    DROVER_RETURN_IF_ERROR(order_.go_on(Millis(0)));
+    DROVER_ASSIGN_OR_RETURN(const auto retained, retained_(/*has_failed=*/false));
+    auto counting =
+        std::async(std::launch::async, [&] { return Histogram(*retained, from, to, interval); });
+    DROVER_ASSIGN_OR_RETURN(const auto present, Histogram(live_, from, to, interval));
+    DROVER_ASSIGN_OR_RETURN(auto wanted, counting.get());
+    json numbers = json::array();
+    for (const auto& [first, count] : present) {
+      if (count == wanted[first]) continue;
+      const uint64_t end = std::min(first + interval, to);
+      if (interval > kSmallestBucket) {
+        DROVER_RETURN_IF_ERROR(DeleteBelowMark(first, end, interval / kMostBuckets));
+        continue;
+      }
+      for (uint64_t number = first; number < end; ++number) numbers.push_back(number);
+      if (numbers.size() >= kMostBuckets)
+        DROVER_RETURN_IF_ERROR(
+            DeleteAbsent({{"terms", {{"_seq_no", std::exchange(numbers, json::array())}}}}));
+    }
+    return numbers.empty() ? OkStatus() : DeleteAbsent({{"terms", {{"_seq_no", numbers}}}});
+  }
+
+  // Of the live documents that match. Only an explicit "not found" deletes one.
+  Status DeleteAbsent(const json& query) {
+    opensearch::PageReader reader(
+        live_, order_.index.name, SearchOptions(),
+        {{"size", LargestPage(order_.index.settings)}, {"_source", false}, {"query", query}});
+    for (;;) {
+      DROVER_RETURN_IF_ERROR(order_.go_on(Millis(0)));
+      DROVER_ASSIGN_OR_RETURN(const Documents page, reader.NextDocuments());
+      if (page.empty()) return OkStatus();
+      DROVER_ASSIGN_OR_RETURN(const auto retained, retained_(/*has_failed=*/false));
+      DROVER_ASSIGN_OR_RETURN(const auto kept,
+                              GetDocuments(*retained, order_.index.name, page, false));
+      Documents gone;
+      for (size_t i = 0; i < page.size(); ++i) {
+        if (!kept[i]) gone.push_back(page[i]);
+      }
+      DROVER_RETURN_IF_ERROR(Delete(gone).status());
+    }
+  }
+
+  const NodeAccess& retained_;
+  opensearch::RestClient& live_;
+  const ClosedShardOrder& order_;
+  control::v1::KeptIndex& result_;
+};
+
+}  // namespace
+
+Status CopyClosedShard(const NodeAccess& retained, opensearch::RestClient& live,
+                       const ClosedShardOrder& order, control::v1::KeptIndex* result) {
+  return ClosedShardCopier(retained, live, order, result).Run();
+}
+
+}  // namespace drover::jobs

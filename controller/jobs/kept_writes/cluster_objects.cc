@@ -1,0 +1,178 @@
+#include "controller/jobs/kept_writes/cluster_objects.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <ranges>
+
+#include "controller/jobs/kept_writes/index_definition.h"
+#include "controller/opensearch/observe.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/rollout/planning/snapshots/restore.h"
+
+namespace drover::jobs {
+namespace {
+
+using nlohmann::json;
+using opensearch::At;
+
+struct ObjectKind {
+  const char *name, *path;
+  const char *section, *list;  // where the metadata has them; `list` may be null
+};
+
+// An object can use those of the kinds before its own.
+constexpr std::array kObjectKinds = {
+    ObjectKind{"stored script", "/_scripts/", "stored_scripts", nullptr},
+    ObjectKind{"ingest pipeline", "/_ingest/pipeline/", "ingest", "pipeline"},
+    ObjectKind{"search pipeline", "/_search/pipeline/", "search_pipeline", "pipeline"},
+    ObjectKind{"component template", "/_component_template/", "component_template",
+               "component_template"},
+    ObjectKind{"index template", "/_index_template/", "index_template", "index_template"},
+    ObjectKind{"legacy template", "/_template/", "templates", nullptr}};
+
+bool IsTemplateOfPlugin(const json& object) {
+  std::vector<std::string> patterns = opensearch::Texts(At(object, {"index_patterns"}));
+  for (std::string& pattern : patterns) std::ranges::replace(pattern, '*', '0');
+  return !patterns.empty() && std::ranges::all_of(patterns, rollout::IsPluginIndex);
+}
+
+// By name: the body of the request that creates it.
+std::map<std::string, json> ObjectsOf(const ObjectKind& kind, const json& metadata) {
+  const json& section = At(metadata, {kind.section});
+  const json& list = kind.list == nullptr ? section : At(section, {kind.list});
+  std::map<std::string, json> objects;
+  for (const auto& [name, object] : list.items()) {
+    if (list.is_array()) {
+      objects[opensearch::Text(At(object, {"id"}))] = At(object, {"config"});
+    } else if (&kind == kObjectKinds.data()) {
+      objects[name] = {{"script", object}};
+    } else if (!IsTemplateOfPlugin(object)) {
+      json& body = objects[name] = object;
+      if (const json& typed = At(object, {"mappings", "_doc"}); !typed.is_null())
+        body["mappings"] = typed;
+    }
+  }
+  return objects;
+}
+
+constexpr char kOwnTemplate[] = "drover-temporary-template";
+constexpr char kTimestamp[] = "_data_stream_timestamp";
+
+Status PutOwnTemplate(opensearch::RestClient& live, json body) {
+  body["priority"] = INT64_MAX;
+  return ChangeDefinition(live, "PUT", std::string("/_index_template/") + kOwnTemplate, body);
+}
+
+// OpenSearch deletes no template that matches a data stream.
+Status DeleteOwnTemplate(opensearch::RestClient& live) {
+  DROVER_RETURN_IF_ERROR(PutOwnTemplate(live, {{"index_patterns", {kOwnTemplate}}}));
+  return ChangeDefinition(live, "DELETE", std::string("/_index_template/") + kOwnTemplate);
+}
+
+class ObjectMatcher {
+ public:
+  ObjectMatcher(opensearch::RestClient& live, const json& retained, ObjectChanges changes)
+      : live_(live), retained_(retained), changes_(changes) {}
+
+  // One object can stand in the way of another, by its priority or by its use.
+  Status Run(KeptIndexes* results) {
+    for (size_t before = SIZE_MAX; before > 0;) {
+      refused_.clear();
+      DROVER_ASSIGN_OR_RETURN(const json present, ReadClusterObjects(live_));
+      for (const ObjectKind& kind : kObjectKinds) DROVER_RETURN_IF_ERROR(Put(kind, present));
+      for (const ObjectKind& kind : kObjectKinds | std::views::reverse)
+        DROVER_RETURN_IF_ERROR(Delete(kind, present));
+      before = refused_.size() < before ? refused_.size() : 0;
+    }
+    for (const auto& [name, why] : refused_) {
+      (*results)[name].set_name(name);
+      NoteNotKept(why, 0, false, &(*results)[name]);
+    }
+    return OkStatus();
+  }
+
+ private:
+  Status Send(const char* method, const ObjectKind& kind, const std::string& name,
+              const json& body = {}) {
+    Status sent = ChangeDefinition(live_, method, kind.path + opensearch::Escape(name), body);
+    if (sent.ok() || sent.code() == StatusCode::kUnavailable) return sent;
+    // The reason can quote the definition, and that can hold secrets.
+    refused_[kind.name + (" " + name)] = sent.code() == StatusCode::kPermissionDenied
+                                             ? "Drover's user may not change it"
+                                             : std::string("the older version has rejected ") +
+                                                   (body.is_null() ? "its deletion" : "it");
+    return OkStatus();
+  }
+
+  Status Put(const ObjectKind& kind, const json& present) {
+    const std::map<std::string, json> own = ObjectsOf(kind, present);
+    for (const auto& [name, body] : ObjectsOf(kind, retained_)) {
+      if (own.contains(name) && own.at(name) == body) continue;
+      if (own.contains(name) && changes_ == ObjectChanges::kOnlyAdd) {
+        refused_[kind.name + (" " + name)] = "it differs, and clients may have changed it since";
+      } else {
+        DROVER_RETURN_IF_ERROR(Send("PUT", kind, name, body));
+      }
+    }
+    return OkStatus();
+  }
+
+  Status Delete(const ObjectKind& kind, const json& present) {
+    if (changes_ == ObjectChanges::kOnlyAdd) return OkStatus();
+    const std::map<std::string, json> wanted = ObjectsOf(kind, retained_);
+    for (const auto& [name, body] : ObjectsOf(kind, present)) {
+      if (wanted.contains(name)) continue;
+      // An interrupted copy has left it.
+      DROVER_RETURN_IF_ERROR(name == kOwnTemplate ? DeleteOwnTemplate(live_)
+                                                  : Send("DELETE", kind, name));
+    }
+    return OkStatus();
+  }
+
+  opensearch::RestClient& live_;
+  const json& retained_;
+  const ObjectChanges changes_;
+  std::map<std::string, std::string> refused_;
+};
+
+}  // namespace
+
+StatusOr<json> ReadClusterObjects(opensearch::RestClient& client) {
+  DROVER_ASSIGN_OR_RETURN(
+      const json state,
+      AskJson(client, {.path = "/_cluster/state/metadata?filter_path=-metadata.indices"}));
+  return At(state, {"metadata"});
+}
+
+Status MatchClusterObjects(opensearch::RestClient& live, const json& retained,
+                           ObjectChanges changes, KeptIndexes* results) {
+  return ObjectMatcher(live, retained, changes).Run(results);
+}
+
+Status WithoutTemplates(opensearch::RestClient& live, const std::vector<std::string>& indexes,
+                        const std::function<Status()>& create) {
+  const bool hides = !indexes.empty() && PutOwnTemplate(live, {{"index_patterns", indexes}}).ok();
+  Status created = create();
+  if (hides) created.Update(DeleteOwnTemplate(live));
+  return created;
+}
+
+Status WithTemplateOf(opensearch::RestClient& live, const IndexDefinition& backing,
+                      const rollout::Version& version, const std::function<Status()>& create) {
+  const auto put = [&](json body) {
+    json stream = json::object();
+    if (const json& field = At(body, {"mappings", kTimestamp, "timestamp_field"}); !field.is_null())
+      stream["timestamp_field"] = field;
+    body["mappings"].erase(kTimestamp);
+    return PutOwnTemplate(
+        live, {{"index_patterns", {backing.stream}}, {"data_stream", stream}, {"template", body}});
+  };
+  std::vector<std::string> omissions;  // PrepareIndex finds them again
+  const bool hides = SendDefinition(backing, version, put, &omissions).ok();
+  Status created = create();
+  if (hides) created.Update(DeleteOwnTemplate(live));
+  return created;
+}
+
+}  // namespace drover::jobs

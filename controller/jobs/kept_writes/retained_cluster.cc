@@ -1,0 +1,135 @@
+#include "controller/jobs/kept_writes/retained_cluster.h"
+
+#include <future>
+
+#include "controller/jobs/kept_writes/cluster_objects.h"
+#include "controller/model/ism_index.h"
+#include "controller/opensearch/observe.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/snapshots/ism.h"
+#include "controller/rollout/planning/snapshots/restore.h"
+
+namespace drover::jobs {
+
+using opensearch::At;
+
+StatusOr<std::map<opensearch::ShardOfIndex, ShardSize>> ReadShardSizes(
+    opensearch::RestClient& client) {
+  DROVER_ASSIGN_OR_RETURN(
+      const nlohmann::json stats,
+      AskJson(
+          client,
+          {.path =
+               "/_stats/docs,store?level=shards&expand_wildcards=all&forbid_closed_indices=false&"
+               "filter_path=indices.*.shards.*.routing.primary,indices.*.shards.*.docs.count,"
+               "indices.*.shards.*.store.size_in_bytes"}));
+  std::map<opensearch::ShardOfIndex, ShardSize> sizes;
+  for (const auto& [name, index] : At(stats, {"indices"}).items()) {
+    for (const auto& [shard, copies] : At(index, {"shards"}).items()) {
+      for (const nlohmann::json& copy : copies) {
+        if (!opensearch::Truth(At(copy, {"routing", "primary"}))) continue;
+        sizes[{name, opensearch::Unsigned(shard)}] = {
+            opensearch::Unsigned(At(copy, {"docs", "count"})),
+            opensearch::Unsigned(At(copy, {"store", "size_in_bytes"}))};
+      }
+    }
+  }
+  return sizes;
+}
+
+std::map<std::string, nlohmann::json> RetainedState::HoldersOf(const std::string& alias) const {
+  std::map<std::string, nlohmann::json> holders;
+  for (const auto& [name, index] : indexes) {
+    if (index.aliases.contains(alias)) holders[name] = index.aliases[alias];
+  }
+  return holders;
+}
+
+RetainedCluster::RetainedCluster(const Parts& parts, std::vector<RetainedSource> sources,
+                                 std::function<Status(Millis)> wait)
+    : parts_(parts), sources_(std::move(sources)), wait_(std::move(wait)) {
+  for (const RetainedSource& source : sources_) hosts_[source.host];
+  state_.nodes.resize(sources_.size());
+}
+
+bool RetainedCluster::IsOpen(size_t node) const {
+  const Host& host = hosts_.at(sources_[node].host);
+  return host.node != nullptr && host.source == node;
+}
+
+StatusOr<RetainedNode*> RetainedCluster::Start(size_t node) {
+  Host& host = hosts_.at(sources_[node].host);
+  if (IsOpen(node)) return host.node.get();
+  host.node.reset();
+  auto started = std::make_unique<RetainedNode>(parts_, sources_[node], wait_);
+  DROVER_RETURN_IF_ERROR(Annotate(
+      started->Start(), "the retained data of " + sources_[node].name + " cannot be read"));
+  host = {std::move(started), node};
+  return host.node.get();
+}
+
+StatusOr<NodeAccess> RetainedCluster::Open(size_t node, const std::string& index) {
+  DROVER_ASSIGN_OR_RETURN(RetainedNode* const started, Start(node));
+  DROVER_RETURN_IF_ERROR(OpenForReading(started->client(), index).status());
+  return NodeAccess(std::bind_front(&RetainedNode::Access, started));
+}
+
+Status RetainedCluster::ReadNode(size_t node) {
+  DROVER_ASSIGN_OR_RETURN(RetainedNode* const started, Start(node));
+  opensearch::RestClient& client = started->client();
+  RetainedContents& contents = state_.nodes[node];
+  DROVER_ASSIGN_OR_RETURN(
+      contents.marks, ReadWriteMarks(client, opensearch::Checkpoint::kLocal, &contents.started));
+  DROVER_ASSIGN_OR_RETURN(contents.sizes, ReadShardSizes(client));
+  DROVER_ASSIGN_OR_RETURN(nlohmann::json metadata, ReadClusterObjects(client));
+  for (const nlohmann::json& one : At(metadata, {"index-graveyard", "tombstones"}))
+    contents.deleted.insert(opensearch::Text(At(one, {"index", "index_uuid"})));
+  DROVER_ASSIGN_OR_RETURN(auto indexes, ReadDefinitions(client));
+  opensearch::IsmAssignments policies;
+  if (contents.started.contains({rollout::kIsmIndex, 0})) {
+    DROVER_ASSIGN_OR_RETURN(policies, opensearch::ReadIsmAssignments(client));
+  }
+  const std::lock_guard lock(mutex_);
+  const bool is_newest = started->state_version() >= newest_;
+  if (!policies.empty() && (is_newest || state_.policies.empty()))
+    state_.policies = std::move(policies);
+  if (!is_newest) return OkStatus();
+  newest_ = started->state_version();
+  state_.marks = contents.marks;
+  state_.metadata = std::move(metadata);
+  state_.indexes = std::move(indexes);
+  return OkStatus();
+}
+
+Status RetainedCluster::ReadHost(const std::string& host) {
+  for (size_t node = 0; node < sources_.size(); ++node) {
+    if (sources_[node].host == host) DROVER_RETURN_IF_ERROR(ReadNode(node));
+  }
+  return OkStatus();
+}
+
+StatusOr<const RetainedState*> RetainedCluster::Read() {
+  if (is_read_) return &state_;
+  std::vector<std::future<Status>> reads;
+  reads.reserve(hosts_.size());
+  for (const auto& one : hosts_)
+    reads.push_back(std::async(std::launch::async, &RetainedCluster::ReadHost, this, one.first));
+  Status status;
+  for (std::future<Status>& read : reads) {
+    while (read.wait_for(std::chrono::seconds(10)) != std::future_status::ready) KeepAlive();
+    status.Update(read.get());
+  }
+  DROVER_RETURN_IF_ERROR(status);
+  is_read_ = true;
+  return &state_;
+}
+
+void RetainedCluster::KeepAlive() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_look_) return;
+  next_look_ = now + kRehearsalLease / 6;
+  for (const RetainedSource& source : sources_)
+    RehearsalHost(*parts_.rehearsal_hosts, source.host, source.id).Look().IgnoreError();
+}
+
+}  // namespace drover::jobs

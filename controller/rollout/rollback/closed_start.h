@@ -1,0 +1,45 @@
+// A rollback starts the older version closed to clients, gives it its data, and then opens it. See
+// docs/adr/2027-01-05-the-older-version-starts-closed.md.
+
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_CLOSED_START_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_CLOSED_START_H_
+
+#include <string>
+
+#include "controller/rollout/engine.h"
+#include "controller/rollout/flow.h"
+
+namespace drover::rollout {
+
+// Its waiver says that the owner has stopped the clients, so the nodes start open.
+inline constexpr char kClosedStartCheck[] = "B13";
+
+// Whether the plan knows already that its nodes start closed.
+bool PlansClosedStart(const Plan& plan);
+// Whether a node that starts now starts closed.
+bool StartsClosed(const Rollout& rollout);
+// Whether a node may be closed now.
+bool IsClosed(const Rollout& rollout);
+// Whether clients may have reached the data that this rollback has put in place.
+bool MayHaveServed(const Rollout& rollback, const World& world);
+// Says that search is down, and what opens it. Empty unless it is closed.
+std::string DescribeClosing(const Rollout& rollout);
+// Whether an end now would leave it closed, or in the middle of its copy.
+bool OwesOpeningOrCopy(const Rollout& rollout);
+
+// At a gate. `replaces`: the cluster still has the data that the rollback replaces.
+void DecideClosing(Engine& e, const World& world, bool replaces);
+// After a node's start.
+void PrepareCopy(Engine& e);
+// At THAW, once the snapshot is restored. It waits until the nodes have started open.
+Flow AdvanceClosedStart(Engine& e);
+// False if the observation was not for the opening.
+bool OnObservedBeforeOpening(Engine& e, const World& world);
+// In FINISHING.
+Flow AdvanceOpenCopy(Engine& e);
+void OnCopyProgressed(Engine& e, const CopyProgressed& progress);
+void OnCopyEnded(Engine& e, const CopyEnded& ended);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_CLOSED_START_H_

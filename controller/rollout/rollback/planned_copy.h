@@ -1,0 +1,46 @@
+// What a rollback's plan and its ending say about the writes since the backup. Pure.
+
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_PLANNED_COPY_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_PLANNED_COPY_H_
+
+#include <string>
+#include <vector>
+
+#include "controller/rollout/planning/world/world.h"
+#include "controller/rollout/rollout.h"
+
+namespace drover::rollout {
+
+// What the running cluster shows of a copy that is yet to come.
+struct CopyPreview {
+  std::string obstacle = {};  // why no write can be kept
+  bool needs_admin_certificate = false;
+  std::vector<std::string> not_kept = {};  // "INDEX: REASON"
+};
+
+// False only if no client has changed anything that a copy would keep. `states` is empty before the
+// rollback starts.
+bool MayHaveWrites(const Plan& plan, const std::vector<MemberState>& states, const World& world);
+// Whether an index of clients, or its definition, differs.
+bool HaveClientsWritten(const WriteMarks& before, const WriteMarks& now);
+// Those that belong to their version, and have had writes that are more than housekeeping.
+std::vector<std::string> ChangedPluginIndexes(const WriteMarks& before, const WriteMarks& now);
+
+// Of a plan that keeps the writes. Puts its own words before `undo.loss`, which has the exceptions.
+void DescribeKeptWrites(const World& world, Plan* plan);
+// How long the copy may take, for a plan with `undo.has_writes`.
+Millis ExpectedCopyTime(const Plan& plan, const World& world);
+// B12.
+CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world);
+CheckResult CheckRevertLoss(const Plan& plan, const World& world);
+
+// "Kept every write since the backup: …"
+std::string DescribeCopy(const RetainedWrites& writes);
+// The problems of a rollback that has ended without keeping all that it wanted to.
+std::vector<std::string> DescribeUnkeptWrites(const Rollout& rollout);
+// Whether a copy has changed the cluster, which is then no longer compared with the backup.
+bool WasCopiedTo(const Rollout& rollout);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_PLANNED_COPY_H_
