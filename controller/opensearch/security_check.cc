@@ -2,8 +2,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <set>
 #include "common/base/words.h"
+#include "controller/model/agent_endpoint.h"
 #include "controller/opensearch/inspect.h"
 #include "controller/opensearch/parse/json_access.h"
 
@@ -73,8 +75,11 @@ Status ReloadSecurity(RestClient& client) {
   DROVER_RETURN_IF_ERROR(JudgeSecurityAnswer(reload, reloaded));
   // Each node answers for itself, so its 503 must not be treated as an unreachable endpoint.
   const RestRequest health{.path = "/_plugins/_security/health", .repeatable = false};
+  const std::vector<std::string>& urls = client.spec().endpoints;
+  const bool is_closed = std::ranges::any_of(urls, rollout::IsClosedEndpoint);
   std::vector<std::string> errors;
-  for (size_t endpoint = 0; endpoint < client.endpoints().size(); ++endpoint) {
+  for (size_t endpoint = 0; endpoint < urls.size(); ++endpoint) {
+    if (is_closed && !rollout::IsClosedEndpoint(urls[endpoint])) continue;
     const StatusOr<RestAnswer> answer = client.CallAt(endpoint, health);
     if (answer.ok()) DROVER_RETURN_IF_ERROR(JudgeSecurityAnswer(health, *answer));
     if (!answer.ok()) errors.push_back(Message(answer.status()));

@@ -44,7 +44,7 @@ std::string EndsWhen(const Wait& wait) {
       {WaitKind::kWindow, "the maintenance window opens"},
       {WaitKind::kNodeAnswers, "it answers where it did before its stop"},
       {WaitKind::kStaysHealthy, "it has served for that long"},
-      {WaitKind::kCopy, "they are copied"},
+      {WaitKind::kCopy, "the writes are copied"},
       {WaitKind::kHook, "{} succeeds"},
   };
   const auto found = kTexts.find(wait.ends_when.kind);

@@ -14,6 +14,7 @@
 #include "agent/docker/image_store.h"
 #include "common/base/log.h"
 #include "common/base/retained_image.h"
+#include "common/base/words.h"
 #include "common/health/node_log.h"
 #include "common/rpc/proto_time.h"
 
@@ -34,12 +35,6 @@ Status NotKnown(const std::string& id) {
                    "The rehearsal " + id.substr(0, 40) +
                        " no longer exists on this host: the agent restarted, or the rehearsal was "
                        "idle for too long");
-}
-
-// What the Security plugin logs for each of the agent's requests if it expects TLS.
-bool ReportsPlainHttp(const std::string& line) {
-  static const RE2 words("NotSslRecordException|speaks http plaintext");
-  return RE2::PartialMatch(line, words);
 }
 
 // The copy of the writes is a part of a rollback.
@@ -317,7 +312,8 @@ StatusOr<v1::Rehearsal> Rehearsals::Look(const std::string& id) {
   const auto log =
       ReadRawLog(parts_.engine, *detail, Time{}, steady_clock::now() + kRehearsalLogTimeout)
           .value_or(std::vector<std::string>());
-  if (std::ranges::any_of(log, ReportsPlainHttp)) {
+  // What the Security plugin logs for each of the agent's requests if it expects TLS.
+  if (RE2::PartialMatch(Joined(log, "\n"), "NotSslRecordException|speaks http plaintext")) {
     view.set_state(v1::REHEARSAL_STATE_ENDED);
     *view.mutable_error() = ToOperationError(FailedPrecondition(
         "The node of " + detail->image +

@@ -48,21 +48,21 @@ Status LiftMetadataBlocks(opensearch::RestClient& node) {
 }
 
 // What the plans say of a node, because it may be down.
-rollout::NodeView NodeOfPlan(const rollout::PlannedMember& member) {
+rollout::NodeView NodeOfPlan(const rollout::PlannedMember& member, const rollout::Plan& upgrade) {
   rollout::NodeView node;
   node.roles = member.roles;
   node.settings["path.home"] = member.home;
   node.plugins.emplace();
-  for (const auto* names : {&member.baseline.plugins, &member.needed_plugins}) {
-    for (const std::string& name : *names) node.plugins->emplace(name, "");
+  for (const rollout::PlannedMember& one : upgrade.members) {
+    for (const std::string& name : one.baseline.plugins) node.plugins->emplace(name, "");
   }
   return node;
 }
 
 // `member` is a node in the plan of a revert.
 RetainedSource PlanRetainedSource(const rollout::Plan& revert, const rollout::PlannedMember& member,
+                                  const rollout::NodeView& node,
                                   const rollout::Watermark& watermark) {
-  const rollout::NodeView node = NodeOfPlan(member);
   rollout::TemporaryNodePlan plan;
   plan.project = member.project;
   plan.service = member.service;
@@ -113,10 +113,11 @@ StatusOr<std::vector<RetainedSource>> PlanRetainedSources(const rollout::Upgrade
       if (attempt.members[i].aside.empty()) continue;
       const auto& member = *std::ranges::find(revert.members, attempt.plan->members[i].name,
                                               &rollout::PlannedMember::name);
-      const bool has_shards =
-          !member.had_no_data && (member.roles.empty() || NodeOfPlan(member).HoldsData());
+      const rollout::NodeView node = NodeOfPlan(member, *upgrade->plan);
+      const bool has_shards = !member.had_no_data && (member.roles.empty() || node.HoldsData());
       by_node[member.name] =
-          has_shards ? std::optional(PlanRetainedSource(revert, member, watermark)) : std::nullopt;
+          has_shards ? std::optional(PlanRetainedSource(revert, member, node, watermark))
+                     : std::nullopt;
     }
   }
   std::vector<RetainedSource> sources;

@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "common/base/log.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/jobs/kept_writes/closed_copy.h"
 #include "controller/jobs/kept_writes/merge.h"
@@ -141,7 +142,8 @@ class RollbackCopier::Session {
       const Status status = Perform(*order, &ended);
       const bool is_closed_copy = status.ok() && order->stage == rollout::CopyStage::kClosed;
       if (!status.ok() || order->stage == rollout::CopyStage::kOpen) retained_.reset();
-      if (!status.ok()) ended.error = Message(status);
+      ended.error = Message(status);
+      if (!status.ok()) LogWarning("api", "rollback " + rollback_.str() + ": " + ended.error);
       ended.may_pass =
           status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kNotFound ||
           status.code() == StatusCode::kDeadlineExceeded || status.code() == StatusCode::kAborted;

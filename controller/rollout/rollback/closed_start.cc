@@ -5,7 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "common/base/printed_commands.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/health/node_health.h"
@@ -67,6 +66,8 @@ void RequestCopy(Engine& e, CopyStage stage) {
                                 ? "Copying the writes since the backup, while clients are kept out"
                                 : "Copying the writes since the backup, while search is up");
   }
+  e.WaitFor(kOwnSlot, "the newer version to start on the retained data", std::nullopt,
+            {WaitKind::kCopy});
   e.Do(kOwnSlot, "copy-writes", CopyWrites{stage});
 }
 
@@ -139,9 +140,8 @@ bool MayHaveServed(const Rollout& rollback, const World& world) {
 
 std::string DescribeClosing(const Rollout& rollout) {
   if (!IsClosed(rollout)) return "";
-  return "search is down: the nodes are closed to clients until they have their data. To finish "
-         "that and open them: " +
-         printed::Resume(rollout.id.str());
+  return "search is down: the nodes are closed to clients until the rollback has given them their "
+         "data";
 }
 
 bool OwesOpeningOrCopy(const Rollout& rollout) {

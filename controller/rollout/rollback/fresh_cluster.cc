@@ -196,17 +196,19 @@ bool OnFreshClusterObserved(Engine& e, const World& world) {
     return true;
   }
   const auto& [why, index, primary] = world.cluster.explanation;
-  const bool explained = primary && index == lost->index;
+  const std::string shard = "shard " + std::to_string(lost->shard) + " of " + lost->index + ": ";
+  const std::string cause =
+      lost->retries_exhausted && !lost->explanation.empty() ? shard + lost->explanation
+      : primary && index == lost->index
+          ? why
+          : shard + "the snapshot may be damaged, or no node may hold the shard";
   e.r().resume_phase = Phase::kRolling;
-  Pause(e, "the cluster gave up restoring " +
-               (explained ? why
-                          : "shard " + std::to_string(lost->shard) + " of " + lost->index +
-                                ": the snapshot may be damaged, or no node may hold the shard") +
-               ". After a fix: " + printed::Rollback(e.plan().spec.name) +
-               (can_repeat ? "" : " --tier 3") +
-               ". To return to the data from before the rollback: " +
-               printed::Revert(e.r().id.str()) + ". To continue without index " + lost->index +
-               ", open the nodes with docker compose up -d, delete it and resume");
+  Pause(e,
+        "the cluster gave up restoring " + cause +
+            (can_repeat ? ""
+                        : ". After a fix: " + printed::Rollback(e.plan().spec.name) + " --tier 3") +
+            ". To continue without index " + lost->index +
+            ", open the nodes with docker compose up -d, delete it and resume");
   return true;
 }
 

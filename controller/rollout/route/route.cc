@@ -34,9 +34,8 @@ class Router {
     if (const auto held = Held()) return *held;
     if (IsSame() && CanResume()) return Resume();
     if (const auto gone = HostsGone()) return *gone;
-    if (const std::string image = WorkingImage(s_, request_);
-        !image.empty() && image != request_.image)
-      return WithImage(image);
+    const std::string image = WorkingImage(s_, request_);
+    if (!image.empty() && image != request_.image) return WithImage(image);
     const Nodes down = Where(&NodeSituation::is_down);
     if (const auto decision = ChoiceOfData(down)) return *decision;
     if (down.empty() && HasReachedTarget()) return open_ == nullptr ? Route() : Abort();
@@ -263,7 +262,6 @@ class Router {
 
   [[nodiscard]] Route WithConsent(Route route) const {
     const Hold* hold = FindHold(*open_, PauseCause::kOperator);
-    // Search is down until a closed rollback goes on.
     route.needs_continue = route.step != RouteStep::kResume || hold != nullptr || !IsClosed(*open_);
     route.needs_person = hold != nullptr && !hold->by.empty() && hold->by != by_;
     return route;

@@ -412,6 +412,7 @@ std::string NameOf(const Action& action) {
     std::string operator()(const Flush&) const { return "Flush"; }
     std::string operator()(const RegisterRepository&) const { return "RegisterRepository"; }
     std::string operator()(const RestoreMetadata&) const { return "RestoreMetadata"; }
+    std::string operator()(const CopyWrites&) const { return "CopyWrites"; }
     std::string operator()(const RestoreSnapshot&) const { return "RestoreSnapshot"; }
     std::string operator()(const RetryFailedShards&) const { return "RetryFailedShards"; }
     std::string operator()(const AddVotingExclusion&) const { return "AddVotingExclusion"; }

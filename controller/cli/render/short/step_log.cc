@@ -178,7 +178,7 @@ Lines RenderRunningStep(const v1::Rollout& rollout, const View& given) {
     steps = {"Drover " + WaitReason(wait) + "; " +
              WholeSeconds(Span(view.now, ToTime(wait.until()))) + " left"};
   } else if (steps.empty() || HoldsUpShards(rollout, view.now)) {
-    steps.insert(steps.begin(), rollout.has_wait() ? "Drover " + WaitReason(wait) : "Working");
+    steps = {rollout.has_wait() ? "Drover " + WaitReason(wait) : "Working"};
   }
   if (const size_t count = steps.size(); count > kMostRunningSteps) {
     steps.resize(kMostRunningSteps);
