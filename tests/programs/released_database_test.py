@@ -85,7 +85,7 @@ class SingleHostDatabaseTest(DatabaseCase):
         self.assertEqual(self.cli(*rollout["actions"][0]["command"].split()[1:])["state"], "ROLLOUT_STATE_ROLLING")
 
     def test_an_upgrade_offers_its_volume_backup(self) -> None:
-        self.assertIn("since the volume backups", self.load("upgraded")["actions"][-1]["cost"])
+        self.assertIn("restores the volume backups", self.load("upgraded")["actions"][-1]["cost"])
 
     def test_a_returned_upgrade_resumes(self) -> None:
         rollout = self.load("returned")

@@ -34,6 +34,7 @@ class ClosedCopier {
       : order_(order), live_(order.live), copy_(*copy) {}
 
   Status Run() {
+    DROVER_RETURN_IF_ERROR(LiftMetadataBlocks(live_).status());
     DROVER_RETURN_IF_ERROR(Plan());
     if (IsOtherCluster(order_.backup, *retained_)) {
       return plan_.indexes.empty()
@@ -65,7 +66,8 @@ class ClosedCopier {
     DROVER_RETURN_IF_ERROR(
         MatchClusterObjects(live_, retained_->metadata, ObjectChanges::kAll, &results_));
     DROVER_RETURN_IF_ERROR(ForEach(prepared_, &ClosedCopier::Finish, /*also_failed=*/true));
-    return Compare();
+    DROVER_RETURN_IF_ERROR(Compare());
+    return ForEach(retained_->metadata_blocks, &ClosedCopier::BlockMetadata);
   }
 
   Status RunDeferred() {
@@ -356,6 +358,10 @@ class ClosedCopier {
   }
 
   Status Finish(const std::string& name) { return FinishIndex(live_, IndexOf(name), &omissions_); }
+
+  Status BlockMetadata(const std::string& name) {
+    return ChangeDefinition(live_, "PUT", "/" + Escape(name) + "/_block/metadata");
+  }
 
   // Nothing else lets the ending say that every write was kept.
   Status Compare() {

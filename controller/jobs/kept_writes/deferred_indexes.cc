@@ -34,6 +34,7 @@ StatusOr<bool> MayBeDeferred(const BothClusters& both, const std::string& name) 
   const auto next = both.retained.indexes.upper_bound(name);
   const bool has_rolled_over = !index.stream.empty() && next != both.retained.indexes.end() &&
                                next->second.stream == index.stream;
+  if (!both.retained.metadata_blocks.empty()) return false;  // they would stop the later copy
   if (work.replaces || has_rolled_over || WithoutObstacles(index).settings != index.settings)
     return false;
   for (const auto& alias : index.aliases.items()) {

@@ -168,6 +168,19 @@ StatusOr<std::map<std::string, IndexDefinition>> ReadDefinitions(RestClient& cli
   return all;
 }
 
+StatusOr<std::vector<std::string>> LiftMetadataBlocks(RestClient& client) {
+  DROVER_ASSIGN_OR_RETURN(
+      const json state,
+      AskJson(client, {.path = "/_cluster/state/blocks?filter_path=blocks.indices.*.9"}));
+  std::vector<std::string> names;
+  for (const auto& index : At(state, {"blocks", "indices"}).items()) {
+    DROVER_RETURN_IF_ERROR(ChangeDefinition(client, "PUT", "/" + Escape(index.key()) + "/_settings",
+                                            {{"index.blocks.metadata", false}}));
+    names.push_back(index.key());
+  }
+  return names;
+}
+
 StatusOr<IndexDefinition> OpenForReading(RestClient& node, const std::string& index) {
   DROVER_ASSIGN_OR_RETURN(IndexDefinition found, ReadDefinition(node, index));
   if (!opensearch::Truth(At(found.settings, {"index.blocks.read"})) &&

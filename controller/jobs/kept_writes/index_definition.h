@@ -48,6 +48,8 @@ Status CreateIndex(opensearch::RestClient& live, const IndexDefinition& retained
 Status AddMissingFields(opensearch::RestClient& live, const IndexDefinition& retained,
                         IndexDefinition target, std::vector<std::string>* omissions);
 
+// One such block refuses the statistics of all indexes. Returns those that had it.
+StatusOr<std::vector<std::string>> LiftMetadataBlocks(opensearch::RestClient& client);
 // Calls `send` with the settings and mappings, and again without each that the cluster rejects.
 Status SendDefinition(const IndexDefinition& retained, const rollout::Version& version,
                       const std::function<Status(nlohmann::json)>& send,

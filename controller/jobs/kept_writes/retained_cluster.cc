@@ -96,6 +96,7 @@ Status RetainedCluster::ReadNode(size_t node) {
   if (!is_newest) return OkStatus();
   newest_ = started->state_version();
   state_.marks = contents.marks;
+  state_.metadata_blocks = started->metadata_blocks();
   state_.metadata = std::move(metadata);
   state_.indexes = std::move(indexes);
   return OkStatus();

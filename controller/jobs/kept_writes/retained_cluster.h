@@ -27,6 +27,7 @@ struct RetainedState {
   nlohmann::json metadata;  // without its indexes
   std::map<std::string, IndexDefinition> indexes;
   opensearch::IsmAssignments policies;
+  std::vector<std::string> metadata_blocks;  // the indexes that had one
 
   // The indexes that have the alias, with its options.
   [[nodiscard]] std::map<std::string, nlohmann::json> HoldersOf(const std::string& alias) const;

@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/words.h"
 #include "common/health/node_log.h"
+#include "controller/jobs/kept_writes/index_definition.h"
 #include "controller/jobs/temporary_node/confirmed_node.h"
 #include "controller/jobs/temporary_node/node_recovery.h"
 #include "controller/model/display_name.h"
@@ -32,19 +33,6 @@ Status WhyEnded(const fleet::RehearsalView& view) {
   if (cause.empty() && !view.log.empty()) cause = view.log.back();
   return FailedPrecondition("its temporary node has exited with code " +
                             std::to_string(view.exit_code) + ": " + cause);
-}
-
-// One such block refuses the statistics of all indexes.
-Status LiftMetadataBlocks(opensearch::RestClient& node) {
-  DROVER_ASSIGN_OR_RETURN(
-      const nlohmann::json state,
-      AskJson(node, {.path = "/_cluster/state/blocks?filter_path=blocks.indices.*.9"}));
-  for (const auto& index : opensearch::At(state, {"blocks", "indices"}).items()) {
-    const opensearch::RestRequest lift{"PUT", "/" + opensearch::Escape(index.key()) + "/_settings",
-                                       R"({"index.blocks.metadata":false})"};
-    DROVER_RETURN_IF_ERROR(AskJson(node, lift).status());
-  }
-  return OkStatus();
 }
 
 // What the plans say of a node, because it may be down.
@@ -182,7 +170,8 @@ Status RetainedNode::Start() {
     client_ = std::make_shared<opensearch::RestClient>(spec, opensearch::RestOptions(), *confirmed);
     node.emplace(*client_);
   }
-  return LiftMetadataBlocks(*client_);
+  DROVER_ASSIGN_OR_RETURN(metadata_blocks_, LiftMetadataBlocks(*client_));
+  return OkStatus();
 }
 
 StatusOr<std::shared_ptr<opensearch::RestClient>> RetainedNode::Access(bool has_failed) {

@@ -41,6 +41,8 @@ class RetainedNode {
 
   // The term and the version of its cluster state, if it was one node of several.
   [[nodiscard]] std::pair<uint64_t, uint64_t> state_version() const { return state_version_; }
+  // The indexes whose block it has lifted.
+  [[nodiscard]] const std::vector<std::string>& metadata_blocks() const { return metadata_blocks_; }
   opensearch::RestClient& client() { return *client_; }
 
  private:
@@ -52,6 +54,7 @@ class RetainedNode {
   const std::shared_ptr<RehearsalHost> host_;
   std::shared_ptr<opensearch::RestClient> client_;
   int restarts_ = 0;
+  std::vector<std::string> metadata_blocks_;
   std::pair<uint64_t, uint64_t> state_version_;
 };
 

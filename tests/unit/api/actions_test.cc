@@ -248,7 +248,7 @@ TEST(ActionsTest, AfterAnAttemptHasEmptiedTheNodesTheRollbackNeedsTheSnapshot) {
   for (const Rollout& one : history.rollouts()) {
     const pb::Action action = ActionsOf(one, &history).back();
     EXPECT_EQ(action.purpose(), pb::ACTION_PURPOSE_ROLL_BACK);
-    EXPECT_THAT(action.cost(), HasSubstr("loses all writes since the snapshot"));
+    EXPECT_THAT(action.cost(), HasSubstr("restores the snapshot"));
   }
 }
 

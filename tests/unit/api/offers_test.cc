@@ -58,10 +58,10 @@ TEST_F(OffersTest, TheFirstNodeIsBestRebuilt) {
   EXPECT_EQ(UndoOf(h_).value().request.tier, 1);
 }
 
-TEST_F(OffersTest, TheSecondNodeCannotBeSkippedAndItsRollbackLosesWrites) {
+TEST_F(OffersTest, TheSecondNodeCannotBeSkippedAndItsRollbackStopsTheCluster) {
   FailAt(1);
   EXPECT_THAT(Offers(h_.rollout()), ElementsAre(HasSubstr("RESUME"), HasSubstr("ABORT"),
-                                                HasSubstr("loses all writes since the snapshot")));
+                                                HasSubstr("restores the snapshot")));
   EXPECT_EQ(UndoOf(h_).value().request.tier, 3);
 }
 

@@ -47,6 +47,7 @@ class Harness {
   void Advance(Millis by) { now_ += by; }
 
   const Rollout& rollout() const { return rollout_; }
+  Rollout& mutable_rollout() { return rollout_; }
   const MemberState& state(const std::string& name) const;
   // Verbs in the order they were performed: "StopService os-2".
   const std::vector<std::string>& verbs() const { return verbs_; }

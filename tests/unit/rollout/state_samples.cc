@@ -381,6 +381,11 @@ const std::vector<NamedEvent>& NamedEvents() {
       Nodes("do not list os-2", ""),
       Container("running"),
       Container("exited"),
+      {"copy progressed",
+       [](const Sample& s) {
+         return CopyProgressed{IdOf<CopyWrites>(s), 1, 2};
+       }},
+      {"copy ended", [](const Sample& s) { return CopyEnded{IdOf<CopyWrites>(s)}; }},
       {"log read",
        [](const Sample& s) {
          return LogSeen{IdOf<ReadLog>(s), {"last line"}};

@@ -67,7 +67,7 @@ Sample RegistersAgain() {
 
 // The cluster did not answer the request that registers its repositories again.
 Sample RestoresMetadataAgain() {
-  Harness h = Undoing(3);
+  Harness h = Undoing(2);
   Plan plan = *h.rollout().plan;
   plan.undo->expected.repositories = {HealthySpec().snapshot};
   h = Back(h, plan);
@@ -138,11 +138,10 @@ std::map<std::string, Sample> MemberSamplesOfUndo() {
       {"COPY (restores)", UndoingUntil(2, Changes())},
       {"COPY (looks)", LooksForCopies()},
       {"COPY (sets aside)", UndoingUntil(3, Changes())},
-      {"THAW (holds writes)", UndoingUntil(3,
-                                           [](const Harness& h) {
-                                             return StepOf(h) == MemberStep::kThaw &&
-                                                    Awaits<PutSettings>(h);
-                                           })},
+      {"THAW (copies)", UndoingUntil(3, [](const Harness& h) { return Awaits<CopyWrites>(h); })},
+      {"THAW (copied)",
+       UndoingUntil(
+           3, [](const Harness& h) { return h.rollout().writes.closing == Closing::kFilled; })},
       {"THAW (registers)",
        UndoingUntil(3, [](const Harness& h) { return Awaits<RegisterRepository>(h); })},
       {"THAW (registers again)", RegistersAgain()},

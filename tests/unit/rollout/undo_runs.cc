@@ -41,7 +41,7 @@ World Told(World world) {
   return world;
 }
 
-StatusOr<Plan> UndoOf(const Harness& h, int tier) {
+StatusOr<Plan> UndoOf(const Harness& h, int tier, bool discard_writes) {
   World world = Told(h.Now());
   world.at = h.now();
   bool answers = false;
@@ -52,6 +52,7 @@ StatusOr<Plan> UndoOf(const Harness& h, int tier) {
   }
   StatusOr<PlanRequest> request = UndoRequest(h.rollout(), tier, world);
   if (!request.ok()) return request.status();
+  request->discard_writes = discard_writes;
   return MakeUndoPlan(PlanId("b0b0b0b0"), *request, h.rollout(),
                       world.applied_file.value_or(HealthySpec()), world, {});
 }

@@ -26,7 +26,10 @@ void MovePrimariesOff(World* world, const std::string& from);
 World Told(World world);
 
 // The plan that undoes the harness's rollout as its world is now; `tier` 0: the best.
-StatusOr<Plan> UndoOf(const Harness& undone, int tier = 0);
+StatusOr<Plan> UndoOf(const Harness& undone, int tier = 0, bool discard_writes = false);
+inline StatusOr<Plan> DiscardOf(const Harness& undone, int tier = 0) {
+  return UndoOf(undone, tier, true);
+}
 
 // The rollback, on what the undone rollout left.
 Harness Back(const Harness& undone, const Plan& plan);

@@ -59,7 +59,7 @@ class EvidenceTest : public ::testing::Test {
     ASSERT_EQ(h_.rollout().phase, Phase::kSucceeded) << h_.rollout().reason;
   }
   std::string Loss() {
-    const auto plan = testing::UndoOf(h_, 2);
+    const auto plan = testing::DiscardOf(h_, 2);
     return plan.ok() ? plan->undo.value_or(Undo()).loss : plan.status().ToString();
   }
 
@@ -139,7 +139,7 @@ TEST_F(EvidenceTest, ARemovedContainerMayHaveServed) {
 }
 
 TEST_F(EvidenceTest, ARunAfterALosslessPlanBlocksItsStart) {
-  const auto plan = testing::UndoOf(h_, 2);
+  const auto plan = testing::DiscardOf(h_, 2);
   ASSERT_TRUE(plan.ok()) << plan.status();
   StartByHand(testing::kNew);
   StopByHand();

@@ -169,7 +169,7 @@ TEST(InventoryTest, Issue32ARollbackRegistersRepositoriesAndClosesIndexes) {
   upgrade.world.contents.metadata.objects["stored script later"] = "4";
   upgrade.world.contents.repositories.push_back(upgrade.world.repository);
   upgrade.world.contents.repositories.back().name = "later";
-  const auto plan = UndoOf(upgrade, 3);
+  const auto plan = testing::DiscardOf(upgrade, 3);
   ASSERT_TRUE(plan.ok()) << plan.status();
   Harness h = Back(upgrade, *plan);
   h.Ask(Request::kStart);

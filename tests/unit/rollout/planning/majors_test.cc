@@ -40,7 +40,8 @@ TEST(NoReturnTest, PausesWhileARollbackFromReplicasWorks) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("a rollback loses nothing now; once os-3 is upgraded"));
+  EXPECT_THAT(h.rollout().reason,
+              HasSubstr("a rollback keeps search up now; once os-3 is upgraded"));
   EXPECT_EQ(h.Count("StopService os-2"), 1);
   EXPECT_EQ(h.Count("StopService os-3"), 0);
   const World now = h.Now();

@@ -167,7 +167,7 @@ class SnapshotRollbackTest : public ::testing::Test {
   }
 
   Harness PausedBeforeRestore() {
-    Harness h = Back(upgrade_, UndoOf(upgrade_, 3).value());
+    Harness h = Back(upgrade_, testing::DiscardOf(upgrade_, 3).value());
     h.Ask(Request::kStart);
     h.Run([&h] { return h.rollout().refill.repository_registered; });
     h.override = [&h](const Outstanding& o) -> std::optional<EventBody> {
@@ -183,8 +183,10 @@ class SnapshotRollbackTest : public ::testing::Test {
 
   Plan PlanAgain(const Harness& first, const World& world) const {
     const Rollout& upgrade = upgrade_.rollout();
-    return MakeUndoPlan(PlanId("c0c0c0c0"), UndoRequest(upgrade, 3, world).value(), upgrade,
-                        HealthySpec(), world, {}, {first.rollout(), upgrade})
+    PlanRequest request = UndoRequest(upgrade, 3, world).value();
+    request.discard_writes = true;
+    return MakeUndoPlan(PlanId("c0c0c0c0"), request, upgrade, HealthySpec(), world, {},
+                        {first.rollout(), upgrade})
         .value();
   }
 
@@ -199,7 +201,7 @@ TEST_F(SnapshotRollbackTest, ThePlanSaysWhatARolloverLeavesOutAlsoIfTheClusterIs
   ExpectBlocks(*FindCheck(UndoOf(upgrade_, 3).value().checks, "B7"), "no answer");
   upgrade_.world.restore_validation.reset();
   for (auto& [name, node] : upgrade_.members) node.running = false;
-  const Plan plan = UndoOf(upgrade_, 3).value();
+  const Plan plan = testing::DiscardOf(upgrade_, 3).value();
   EXPECT_TRUE(plan.Startable());
   EXPECT_THAT(FindCheck(plan.checks, "B7")->evidence, HasSubstr("without the backing indexes"));
   EXPECT_THAT(plan.undo.value_or(Undo()).loss, HasSubstr("could not be counted"));
@@ -245,7 +247,8 @@ TEST_F(SnapshotRollbackTest, NoNodeStopsIfTheKeyBecomesUnreadableAfterTheChecks)
 
 TEST_F(SnapshotRollbackTest, AnIndexThatWasCreatedAgainCountsInFull) {
   SetIndex(upgrade_.world, 800, upgrade_.now());
-  EXPECT_THAT(UndoOf(upgrade_, 3)->undo.value_or(Undo()).loss, HasSubstr("about 800 documents"));
+  EXPECT_THAT(testing::DiscardOf(upgrade_, 3)->undo.value_or(Undo()).loss,
+              HasSubstr("about 800 documents"));
 }
 
 TEST_F(SnapshotRollbackTest, ASecondAttemptCountsAllOfTheEmptiedClusterAndSaysWhatARevertReturns) {

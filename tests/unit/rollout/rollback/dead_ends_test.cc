@@ -4,6 +4,7 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/planning/windows.h"
+#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_validation.h"
@@ -44,6 +45,7 @@ Harness RevertOf(const Harness& rollback, const Harness& upgrade) {
     world.hosts_with_copies_told.insert(member.host);
     world.cold_copies.insert(CopyName(member, "drover-b0b0b0b0"));
   }
+  plan.request.discard_writes = true;
   CompleteRevert(rollback.rollout(), world, &plan);
   Harness h = Back(rollback, plan);
   h.world = world;
@@ -225,7 +227,7 @@ TEST(CloseTest, Issue32EndsAnAbortAndListsWhatIsLeft) {
 TEST(CloseTest, AnUnfinishedRollbackSaysHowToGetTheDataBack) {
   Harness h = FailedRollback(Finished(Harness()));
   h.Ask(Request::kClose);
-  EXPECT_THAT(Joined(h.rollout().outcome, "\n"), HasSubstr("may be down"));
+  EXPECT_THAT(Joined(h.rollout().outcome, "\n"), HasSubstr("os-1 on h1 is closed to clients"));
   ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
   EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("drover rollout revert b0b0b0b0"));
 }
@@ -238,7 +240,7 @@ TEST(IdentityTest, ANewClusterIsKnownByItsNodesUntilItHasAUuid) {
   EXPECT_THAT(IdentityOf(rollback).nodes, Contains("os-1"));
   LearnNewUuid({{"", "os-1", "", "uuid-2", ""}}, &rollback);
   LearnNewUuid({{"", "os-1", "", "uuid-3", ""}}, &rollback);
-  EXPECT_EQ(IdentityOf(rollback), ClusterIdentity{"uuid-2"});
+  EXPECT_EQ(IdentityOf(rollback), (ClusterIdentity{.uuid = "uuid-2", .may_be_closed = true}));
 }
 
 TEST(IdentityTest, Issue32ANodeThatFormsAnotherClusterIsStoppedAndStaysDown) {
@@ -282,12 +284,16 @@ TEST(SilentClusterTest, Issue32ResumeStartsTheNodeBehindTheOnlyEndpoint) {
 TEST(RollbackOutcomeTest, NamesWhatHasComeBackWithTheData) {
   Harness upgrade = Finished(FullStop());
   for (HostView& host : upgrade.world.hosts) host.projects = {Project(upgrade.world, host.name)};
-  const auto outcome = [&upgrade](int tier) {
-    return Joined(Finished(Back(upgrade, *UndoOf(upgrade, tier))).rollout().outcome, "\n");
+  // The restart that opens the nodes makes them read the restored key.
+  const auto outcome = [&upgrade](int tier, bool starts_open = true) {
+    Plan plan = *UndoOf(upgrade, tier);
+    if (starts_open) plan.request.waivers.push_back({kClosedStartCheck, "no client runs", "owner"});
+    return Joined(Finished(Back(upgrade, plan)).rollout().outcome, "\n");
   };
   EXPECT_THAT(outcome(3), ::testing::Not(HasSubstr("ML Commons")));
   upgrade.world.cluster.indices.front().name = ".plugins-ml-connector";
   EXPECT_THAT(outcome(3), HasSubstr("ML Commons cannot decrypt"));
+  EXPECT_THAT(outcome(3, false), ::testing::Not(HasSubstr("ML Commons")));
   EXPECT_THAT(outcome(2), ::testing::Not(HasSubstr("ML Commons")));
 }
 

@@ -39,7 +39,7 @@ class FailedRollbackTest : public ::testing::Test {
   }
 
   Harness Failed(int tier, const Harness::Override& failure = FailMoves()) {
-    Plan plan = *UndoOf(upgrade_, tier);
+    Plan plan = *UndoOf(upgrade_, tier, discards_);
     plan.undo->nothing_pending = LeftNothingPending(plan.undo->rollout, {upgrade_.rollout()});
     Harness h = Back(upgrade_, plan);
     h.override = failure;
@@ -59,6 +59,7 @@ class FailedRollbackTest : public ::testing::Test {
         std::ranges::count_if(h.members, [](const auto& one) { return one.second.running; }));
   }
 
+  bool discards_ = false;
   Harness upgrade_ = FullStop();
 };
 
@@ -139,6 +140,12 @@ TEST_F(FailedRollbackTest, NoAbortDropsTheCleanupOfTheUpgrade) {
 }
 
 TEST_F(FailedRollbackTest, AResumeLosesNoWritesOfTheRestartedNodes) {
+  Harness keeping = Failed(2);
+  keeping.world.cluster.indices.front().operations = 105;
+  keeping.Ask(Request::kResume);
+  keeping.Run();
+  EXPECT_EQ(keeping.rollout().writes.state, WritesState::kKept);
+  discards_ = true;
   Harness h = Failed(2), silent = h;
   h.world.cluster.indices.front().operations = 105;
   RunToPause(h, Request::kResume);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/rollback/undo_plan.h"
@@ -98,9 +99,10 @@ TEST_F(FreshClusterTest, NothingIsStoppedIfTheRepositoryFailsAfterTheChecks) {
 
 TEST_F(FreshClusterTest, ThePlanSaysWhatHappensToIsmPolicies) {
   undone.world.way_back = Whole();
-  EXPECT_THAT(PlanBack().undo->loss, Not(HasSubstr("ISM")));
+  const auto loss = [this] { return testing::DiscardOf(undone, 3)->undo.value_or(Undo()).loss; };
+  EXPECT_THAT(loss(), Not(HasSubstr("ISM")));
   undone.world.way_back->indices.emplace_back(".opendistro-ism-config");
-  EXPECT_THAT(PlanBack().undo->loss, HasSubstr("returns to the ISM policy and state"));
+  EXPECT_THAT(loss(), HasSubstr("returns to the ISM policy and state"));
 }
 
 TEST_F(FreshClusterTest, AMissingAdminCertificateBlocksOnceWithTheCommands) {
@@ -278,11 +280,12 @@ TEST_F(FreshClusterTest, SearchableSnapshotsWithoutARepositoryAreNamedInThePlan)
 }
 
 // It never comes by itself: the restore has failed at once, and five tries were never made.
-TEST_F(FreshClusterTest, APrimaryThatIsGivenUpPausesAtOnceWithTheReason) {
+TEST_F(FreshClusterTest, APrimaryThatIsGivenUpIsRestoredAgainAndThenPausesWithTheReason) {
   Harness h = Back(undone, PlanBack());
   h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
     if (h.restored.empty()) return std::nullopt;
     if (std::holds_alternative<AwaitHealth>(o.action)) {
+      h.Advance(Millis(5'000));
       HealthView health;
       health.status = "red";
       health.timed_out = true;
@@ -303,8 +306,47 @@ TEST_F(FreshClusterTest, APrimaryThatIsGivenUpPausesAtOnceWithTheReason) {
   h.Ask(Request::kStart);
   h.Run([&] { return h.rollout().phase == Phase::kRestoring; });
   EXPECT_THAT(h.rollout().reason, HasSubstr("no node has box:warm"));
-  EXPECT_THAT(h.rollout().reason, HasSubstr("without index boxed, delete it and resume"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("To continue without index boxed"));
+  EXPECT_GT(h.restored.size(), 2U);
   EXPECT_LT(h.now() - begun, h.rollout().plan->spec.rules.recover_stall);
+}
+
+// OpenSearch reports yellow for it.
+TEST_F(FreshClusterTest, NothingIsCopiedWhileAPrimaryIsBeingRestored) {
+  int observations = 0;
+  Harness h = Back(undone, PlanBack());
+  h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
+    if (std::holds_alternative<CopyWrites>(o.action)) {
+      EXPECT_EQ(observations, 3);
+    }
+    const auto* look = std::get_if<ObserveWorld>(&o.action);
+    if (look == nullptr || !look->with_explanation || observations == 3) return std::nullopt;
+    World world = h.Now();
+    std::ranges::find_if(world.cluster.shards, &ShardView::primary)->state =
+        ShardState::kInitializing;
+    ++observations;
+    return Observed{o.id, world};
+  };
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_EQ(h.rollout().writes.state, WritesState::kKept);
+}
+
+TEST_F(FreshClusterTest, ARollbackThatTheFirstReleaseHasLeftLiftsItsHoldAndNamesItsSavedWrites) {
+  Harness h = Back(undone, testing::DiscardOf(undone, 3).value());
+  h.Ask(Request::kStart);
+  h.Run([&h] { return h.rollout().refill.repository_registered; });
+  Rollout& left = h.mutable_rollout();
+  left.writes = {};
+  for (MemberState& node : left.members) node.closed = false;
+  for (auto& [name, node] : h.members) node.container->closed = false;
+  h.settings[kAutoCreateIndex] = "false";
+  left.cleanup.Record({kAutoCreateIndex, std::nullopt, "false", true});
+  h.world.cluster.indices.emplace_back().name = SavedWritesIndex(left.plan->snapshot);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kRolledBack) << h.rollout().reason;
+  EXPECT_THAT(h.settings, IsEmpty());
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("only in the index drover-saved-writes-")));
 }
 
 TEST_F(FreshClusterTest, ARefusalThatLastsIsSaidOnceAndNotAtEachTry) {

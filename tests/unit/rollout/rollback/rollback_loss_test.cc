@@ -1,4 +1,4 @@
-// What a rollback by cold copies says is lost, and when it says that nothing is.
+// What a rollback with --discard-writes says is lost, and when it says that nothing is.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -12,10 +12,10 @@ namespace drover::rollout {
 namespace {
 
 using testing::Back;
+using testing::DiscardOf;
 using testing::FullStop;
 using testing::Harness;
 using ::testing::HasSubstr;
-using testing::UndoOf;
 using Boot = Harness::Member::Boot;
 
 TEST(LossTest, TierTwoSaysWhatClientsHaveWritten) {
@@ -23,7 +23,7 @@ TEST(LossTest, TierTwoSaysWhatClientsHaveWritten) {
   undone.Run();
   ASSERT_EQ(undone.rollout().phase, Phase::kSucceeded);
   for (IndexView& index : undone.world.cluster.indices) index.operations = 107;
-  const auto plan = UndoOf(undone);
+  const auto plan = DiscardOf(undone);
   ASSERT_TRUE(plan.ok()) << plan.status().ToString();
   EXPECT_TRUE(plan->undo->lossy);
   EXPECT_THAT(plan->undo->loss, HasSubstr("loses 7 operations"));
@@ -32,7 +32,7 @@ TEST(LossTest, TierTwoSaysWhatClientsHaveWritten) {
 TEST(LossTest, AWriteAfterThePlanMakesItStale) {
   Harness undone = FullStop();
   undone.Run();
-  const auto plan = UndoOf(undone);
+  const auto plan = DiscardOf(undone);
   ASSERT_TRUE(plan.ok()) << plan.status().ToString();
   Harness h = Back(undone, *plan);
   for (IndexView& index : h.world.cluster.indices) index.operations = 101;
@@ -48,7 +48,7 @@ TEST(LossTest, AWriteAfterThePlanMakesItStale) {
 TEST(LossTest, AWriteWhileItWaitsIsSeenAtTheGate) {
   Harness undone = FullStop();
   undone.Run();
-  const auto plan = UndoOf(undone);
+  const auto plan = DiscardOf(undone);
   ASSERT_TRUE(plan.ok()) << plan.status().ToString();
   Harness h = Back(undone, *plan);
   h.Ask(Request::kStart);
@@ -114,7 +114,7 @@ TEST(LossTest, NodesThatRunAndWereNotSeenMayHaveServed) {
 
 // A rollback that has stopped the nodes, and whose backups were refused before anything was moved.
 Harness RefusedRestore(const Harness& undone) {
-  Harness h = Back(undone, *UndoOf(undone));
+  Harness h = Back(undone, *DiscardOf(undone));
   h.override = [](const Outstanding& action) -> std::optional<EventBody> {
     const auto* start = std::get_if<StartOperation>(&action.action);
     if (start == nullptr || !std::holds_alternative<RestoreVolume>(start->order.verb)) return {};
@@ -175,7 +175,7 @@ TEST(LossTest, TheOutcomeNamesAnIndexThatWasCreatedAfterThePlan) {
   Harness undone = FullStop();
   undone.Run();
   for (IndexView& index : undone.world.cluster.indices) index.operations = 107;
-  Harness h = Back(undone, *UndoOf(undone));
+  Harness h = Back(undone, *DiscardOf(undone));
   EXPECT_THAT(h.rollout().plan->undo->loss, HasSubstr("and any that follow"));
   h.world.cluster.indices.push_back(h.world.cluster.indices.front());
   h.world.cluster.indices.back().name = "late";
@@ -188,7 +188,7 @@ TEST(LossTest, TheOutcomeSaysIfTheFinalCountIsMissing) {
   Harness undone = FullStop();
   undone.Run();
   for (IndexView& index : undone.world.cluster.indices) index.operations = 107;
-  Harness h = Back(undone, *UndoOf(undone));
+  Harness h = Back(undone, *DiscardOf(undone));
   h.Ask(Request::kStart);
   h.Run([&h] { return h.rollout().phase == Phase::kRolling; });
   for (IndexView& index : h.world.cluster.indices) index.operations.reset();
@@ -204,7 +204,7 @@ TEST(LossTest, WhatClientsChangedBeforeTheStopIsNoLoss) {
   undone.world.cluster.indices.front().name = "early";
   for (ShardView& shard : undone.world.cluster.shards) shard.index = "early";
   undone.Run();
-  Harness h = Back(undone, *UndoOf(undone));
+  Harness h = Back(undone, *DiscardOf(undone));
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_THAT(h.rollout().plan->undo->loss, ::testing::Not(HasSubstr("not kept")));
@@ -242,7 +242,7 @@ TEST(LossTest, NoNodeStopsWhoseFileNamesAThirdImage) {
 TEST(LossTest, APauseDuringTheLastObservationStopsNothing) {
   Harness undone = FullStop();
   undone.Run();
-  Harness h = Back(undone, *UndoOf(undone));
+  Harness h = Back(undone, *DiscardOf(undone));
   h.Ask(Request::kStart);
   h.Run([&] { return h.rollout().phase == Phase::kRolling; });
   h.Ask(Request::kPause);

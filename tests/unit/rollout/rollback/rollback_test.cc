@@ -37,10 +37,10 @@ TEST(RollbackTest, ThePlanSaysWhichWaysBackThereWillBe) {
   ASSERT_EQ(rolling.size(), 3u);
   EXPECT_EQ(rolling[0], "until a node starts 2.19.1: abort, no loss (tier 0)");
   EXPECT_THAT(rolling[1], AllOf(HasSubstr("are on 2.17.1"), HasSubstr("no loss (tier 1)")));
-  EXPECT_THAT(rolling[2], HasSubstr("loses what was written since (tier 3)"));
+  EXPECT_THAT(rolling[2], HasSubstr("with the writes since (tier 3)"));
 
   plan.request.strategy = Strategy::kFull;
-  EXPECT_THAT(WaysBackAhead(plan)[1], HasSubstr("no loss until a client writes (tier 2)"));
+  EXPECT_THAT(WaysBackAhead(plan)[1], HasSubstr("with the writes since (tier 2)"));
 
   plan.request.strategy = Strategy::kRolling;
   plan.members.resize(1);
@@ -218,7 +218,7 @@ TEST(RollbackTest, TierTwoWorksWhereTheNewVersionNeverCameUp) {
   const auto plan = UndoOf(undone);
   ASSERT_TRUE(plan.ok()) << plan.status().ToString();
   EXPECT_EQ(plan->undo->tier, 2);
-  EXPECT_THAT(plan->undo->loss, HasSubstr("no client has written"));
+  EXPECT_THAT(plan->undo->loss, HasSubstr("no client has made one"));
   Harness h = Back(undone, *plan);
   for (auto& [name, member] : h.members) member.boot = Boot::kJoins;
   h.Ask(Request::kStart);

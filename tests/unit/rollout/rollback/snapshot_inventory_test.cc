@@ -43,9 +43,9 @@ class SnapshotInventoryTest : public ::testing::Test {
     snapshot.state = "SUCCESS";
     snapshot.indices = {"logs"};
     const Rollout upgrade = UpgradeHistory(newest).WithSnapshotInventory(adoption_);
-    return MakeUndoPlan(PlanId("b0b0b0b0"), UndoRequest(upgrade, 3, world).value(), upgrade,
-                        HealthySpec(), world, {})
-        .value();
+    PlanRequest request = UndoRequest(upgrade, 3, world).value();
+    request.discard_writes = true;
+    return MakeUndoPlan(PlanId("b0b0b0b0"), request, upgrade, HealthySpec(), world, {}).value();
   }
 
   void ExpectCleanOutcome(const Plan& plan) {
