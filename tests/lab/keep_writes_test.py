@@ -134,7 +134,8 @@ class UnusualIndexTest(RehearsalCase):
                   'send PUT /frozen/_settings {"index.blocks.write":null}', "If you can remove the cause")
         self.call("POST", "/orders/_rollover")
         self.call("PUT", "/frozen/_settings", {"index.blocks.write": None})
-        ending = self.says(("rollback", ".", *KEEP), PROBLEMS, "types: the cluster has rejected the mapping of f,", "it lacks the alias migrated")
+        ending = self.says(("rollback", ".", *KEEP), PROBLEMS, "types: the cluster has rejected the mapping of f,",
+                           "it lacks the alias migrated")
         self.assertEqual((ending.count("not kept"), ending.count("--keep-writes")), (2, 0))
         self.assert_copied()
         status = self.says(("status", "."), 0, "types: the cluster has rejected")

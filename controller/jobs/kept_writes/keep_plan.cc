@@ -76,8 +76,9 @@ Status CheckHostsForCopy(const rollout::ClusterSpec& spec, const rollout::World&
 Status CheckMarks(const rollout::Plan& rollback) {
   if (rollback.undo && rollback.undo->expected.marks.is_read) return OkStatus();
   return FailedPrecondition(
-      "the upgrade has not recorded where its backup ends, probably because an earlier release of "
-      "Drover ran it");
+      "the upgrade has not recorded where its backup ends, because the cluster was down then, or "
+      "an "
+      "earlier release of Drover ran it");
 }
 
 rollout::CopyPreview PreviewCopy(const Parts& parts, const rollout::Plan& plan,

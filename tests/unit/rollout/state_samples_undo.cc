@@ -138,6 +138,8 @@ std::map<std::string, Sample> MemberSamplesOfUndo() {
       {"COPY (restores)", UndoingUntil(2, Changes())},
       {"COPY (looks)", LooksForCopies()},
       {"COPY (sets aside)", UndoingUntil(3, Changes())},
+      {"THAW (metadata)",
+       UndoingUntil(3, [](const Harness& h) { return Awaits<RestoreMetadata>(h); })},
       {"THAW (copies)", UndoingUntil(3, [](const Harness& h) { return Awaits<CopyWrites>(h); })},
       {"THAW (copied)",
        UndoingUntil(
