@@ -200,7 +200,8 @@ void Owner::CarryOut(const std::string& instruction) {
 void Owner::Follow(const std::string& printed, const std::function<bool()>& during) {
   // The first would accept a loss unread, and the others need what this installation lacks.
   if (StartsWithAny(printed, {"drover dismiss", "drover token", "drover snapshot",
-                              "drover cluster apply", "drover host add", "drover host revoke"}))
+                              "drover cluster apply", "drover host add", "drover host revoke"}) ||
+      printed.ends_with(" --keep-writes"))
     return;
   if (!printed.starts_with("drover ")) {
     CarryOut(printed);

@@ -89,10 +89,12 @@ class Player {
     }
     if (verb == "drover") {
       const std::vector<std::string>& ids = owner_.drover.rollout_ids();
-      owner_.Type(absl::StrReplaceAll(step.line, {{"REPOSITORY", simulation::kRepository},
-                                                  {"FIRST", ids.empty() ? "0" : ids.front()},
-                                                  {"LAST", ids.empty() ? "0" : ids.back()}}),
-                  during);
+      owner_.Type(
+          absl::StrReplaceAll(step.line, {{"REPOSITORY", simulation::kRepository},
+                                          {"FIRST", ids.empty() ? "0" : ids.front()},
+                                          {"PREVIOUS", ids.size() < 2 ? "0" : ids[ids.size() - 2]},
+                                          {"LAST", ids.empty() ? "0" : ids.back()}}),
+          during);
     } else if (verb == "again") {
       if (!owner_.last_command.empty()) owner_.Type(std::string(owner_.last_command), during);
     } else if (verb == "printed") {

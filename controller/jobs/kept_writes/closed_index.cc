@@ -118,6 +118,20 @@ Status FinishIndex(RestClient& live, const IndexDefinition& retained,
   return MatchSettings(live, retained, omissions);
 }
 
+std::vector<std::string> DifferencesOf(const IndexDefinition& wanted,
+                                       const IndexDefinition& present) {
+  std::vector<std::string> names;
+  for (const json changes = SettingsToChange(wanted, present); const auto& one : changes.items()) {
+    if (!one.value().is_null()) names.push_back(one.key());
+  }
+  for (const auto& [name, value] : wanted.mappings.items()) {
+    if (name != "properties" && value != At(present.mappings, {name.c_str()}))
+      names.push_back("mappings." + name);
+  }
+  if (IsClosedIndex(wanted) && !IsClosedIndex(present)) names.emplace_back("its closed state");
+  return names;
+}
+
 Status MatchAlias(RestClient& live, const std::string& alias,
                   const std::map<std::string, json>& wanted) {
   DROVER_ASSIGN_OR_RETURN(const json holders, HoldersOfAlias(live, alias));

@@ -29,6 +29,10 @@ Status FinishIndex(opensearch::RestClient& live, const IndexDefinition& retained
 Status MatchAlias(opensearch::RestClient& live, const std::string& alias,
                   const std::map<std::string, nlohmann::json>& wanted);
 
+// The names of the owner's settings and of the mapping parameters in which they differ.
+std::vector<std::string> DifferencesOf(const IndexDefinition& wanted,
+                                       const IndexDefinition& present);
+
 }  // namespace drover::jobs
 
 #endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_INDEX_H_

@@ -69,24 +69,15 @@ class ClosedShardCopier {
   }
 
   StatusOr<uint64_t> CopyAboveMark() {
-    ShardReader reader(retained_,
-                       {order_.index.name, order_.index.settings, order_.shard.shard,
-                        order_.shard.backup.operations, order_.shard.retained.operations},
-                       /*with_source=*/true);
-    uint64_t seen = 0;
-    for (StatusOr<Documents> page = reader.Next(); !page.ok() || !page->empty();) {
-      DROVER_RETURN_IF_ERROR(page.status());
-      seen += page->size();
-      if (const size_t unread =
-              std::erase_if(*page, [](const auto& one) { return one.source.empty(); }))
-        NoteNotKept("the retained data does not return them: " + reader.last_failure(), unread,
-                    false, &result_);
-      auto next = std::async(std::launch::async, [&reader] { return reader.Next(); });
-      DROVER_RETURN_IF_ERROR(order_.index.stream.empty() ? WriteVersions(*std::move(page))
-                                                         : WriteToStream(*std::move(page)));
-      page = next.get();
-    }
-    return seen;
+    return ForEachPage(
+        retained_,
+        {order_.index.name, order_.index.settings, order_.shard.shard,
+         order_.shard.backup.operations, order_.shard.retained.operations},
+        [this](Documents page) {
+          return order_.index.stream.empty() ? WriteVersions(std::move(page))
+                                             : WriteToStream(std::move(page));
+        },
+        &result_);
   }
 
   // Sends an action for each document, and returns those with a conflict.

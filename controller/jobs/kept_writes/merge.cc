@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "common/base/words.h"
+#include "controller/jobs/kept_writes/closed_index.h"
 #include "controller/jobs/kept_writes/cluster_objects.h"
 #include "controller/jobs/kept_writes/not_kept.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
@@ -64,7 +66,7 @@ class Merger {
       KeepShard(one.first, one.second);
       DROVER_RETURN_IF_ERROR(stop_);
     }
-    return Conclude();
+    return Conclude(*state);
   }
 
  private:
@@ -192,7 +194,7 @@ class Merger {
         0, false, result);
   }
 
-  KeepWritesResponse Conclude() {
+  KeepWritesResponse Conclude(const RetainedState& state) {
     for (const std::string& target : targets_)
       plan_.live->Call({.method = "POST", .path = "/" + opensearch::Escape(target) + "/_refresh"})
           .IgnoreError();
@@ -212,6 +214,11 @@ class Merger {
       result.set_name(name);
       if (!result.reason().empty()) ending.set_is_complete(false);
       *ending.add_indexes() = result;
+      if (!activities_.contains(name) || !state.indexes.contains(name)) continue;
+      const StatusOr<IndexDefinition> present = ReadDefinition(*plan_.live, name);
+      if (!present.ok()) continue;
+      if (const auto names = DifferencesOf(state.indexes.at(name), *present); !names.empty())
+        ending.add_notes("a merge does not set these of " + name + ": " + Joined(names, ", "));
     }
     return ending;
   }

@@ -38,21 +38,10 @@ class ShardCopier {
       DROVER_ASSIGN_OR_RETURN(history_, ReadLiveHistory());
       if (mark > 0 && !order_.marks.ContinuesBackup(history_)) NoteUnknownOrigin(0);
     }
-    ShardReader reader(retained_,
-                       {order_.index.name, order_.index.settings, order_.shard, mark, end},
-                       /*with_source=*/true);
-    uint64_t seen = 0;
-    for (StatusOr<Documents> page = reader.Next(); !page.ok() || !page->empty();) {
-      DROVER_RETURN_IF_ERROR(page.status());
-      seen += page->size();
-      if (const size_t unread =
-              std::erase_if(*page, [](const auto& one) { return one.source.empty(); }))
-        NoteNotKept("the retained data does not return them: " + reader.last_failure(), unread,
-                    false, &result_);
-      auto next = std::async(std::launch::async, [&reader] { return reader.Next(); });
-      DROVER_RETURN_IF_ERROR(WritePage(*page));
-      page = next.get();
-    }
+    DROVER_ASSIGN_OR_RETURN(
+        const uint64_t seen,
+        ForEachPage(retained_, {order_.index.name, order_.index.settings, order_.shard, mark, end},
+                    std::bind_front(&ShardCopier::WritePage, this), &result_));
     // A deletion takes a sequence number too, and leaves no document with it.
     return order_.target.is_restored && seen < end - mark ? DeleteMissing() : OkStatus();
   }
@@ -274,6 +263,25 @@ class ShardCopier {
 Status CopyShard(const NodeAccess& retained, std::shared_ptr<RestClient> live,
                  const ShardCopyOrder& order, control::v1::KeptIndex* result) {
   return ShardCopier(retained, std::move(live), order, result).Run();
+}
+
+StatusOr<uint64_t> ForEachPage(const NodeAccess& retained, ShardRange range,
+                               const std::function<Status(Documents)>& write,
+                               control::v1::KeptIndex* result) {
+  ShardReader reader(retained, std::move(range), /*with_source=*/true);
+  uint64_t seen = 0;
+  for (StatusOr<Documents> page = reader.Next(); !page.ok() || !page->empty();) {
+    DROVER_RETURN_IF_ERROR(page.status());
+    seen += page->size();
+    if (const size_t unread =
+            std::erase_if(*page, [](const auto& one) { return one.source.empty(); }))
+      NoteNotKept("the retained data does not return them: " + reader.last_failure(), unread, false,
+                  result);
+    auto next = std::async(std::launch::async, [&reader] { return reader.Next(); });
+    DROVER_RETURN_IF_ERROR(write(*std::move(page)));
+    page = next.get();
+  }
+  return seen;
 }
 
 StatusOr<uint64_t> CountChanged(RestClient& retained, const std::string& index, size_t shard,

@@ -25,6 +25,11 @@ struct ShardCopyOrder {
 Status CopyShard(const NodeAccess& retained, std::shared_ptr<opensearch::RestClient> live,
                  const ShardCopyOrder& order, control::v1::KeptIndex* result);
 
+// Reads the next page while `write` has one. Returns the number of documents in the range.
+StatusOr<uint64_t> ForEachPage(const NodeAccess& retained, ShardRange range,
+                               const std::function<Status(opensearch::Documents)>& write,
+                               control::v1::KeptIndex* result);
+
 // The documents that were created or updated after the mark.
 StatusOr<uint64_t> CountChanged(opensearch::RestClient& retained, const std::string& index,
                                 size_t shard, uint64_t mark);

@@ -267,7 +267,8 @@ std::string StandsBetween(const Rollout& rollout) {
   std::string text =
       LacksSnapshotData(rollout)
           ? "the nodes run on empty volumes, and the snapshot has not been restored yet. "
-      : IsClosed(rollout) ? "search is down, because the nodes are still closed to clients. "
+      : IsClosed(rollout)
+          ? "an abort would leave the nodes closed to clients; the rollback opens them. "
       : lacks_data
           ? "the writes since the backup are not copied yet. "
           : "the cluster is down between two versions, whose nodes would not form one cluster. ";

@@ -33,7 +33,11 @@ void NoteOpenedNodes(Engine& e, const World& world) {
     if (!WasOpenedByOthers(e.planned(i), e.member(i), world)) continue;
     e.member(i).closed = false;
     if (StartsClosed(e.r()) && !std::exchange(e.r().writes.was_opened, true))
-      e.Say("rollback.opened", e.planned(i).name + " was opened to clients by somebody else", i);
+      e.Say("rollback.opened",
+            e.planned(i).name + (SeenContainer(e.planned(i), world)->has_value()
+                                     ? " was opened to clients by somebody else"
+                                     : " has no container, so clients may have reached it"),
+            i);
   }
 }
 
@@ -194,6 +198,15 @@ bool OnObservedBeforeOpening(Engine& e, const World& world) {
   RetainedWrites& writes = e.r().writes;
   if (writes.closing != Closing::kFilled || !std::ranges::all_of(e.Batch(), is_filled))
     return false;
+  // That is no failure of the copy, which a resume repeats once it has started the nodes.
+  if (!world.cluster_error.empty() && writes.state == WritesState::kWaiting &&
+      !writes.copy.is_final && !writes.was_opened) {
+    writes.closing = Closing::kFilling;
+    writes.copy.problems.clear();
+    e.r().resume_phase = Phase::kRolling;
+    Pause(e, "the cluster has stopped answering during the copy of the writes");
+    return true;
+  }
   NoteOpenedNodes(e, world);
   writes.restored = world.contents.marks;
   writes.is_exact = writes.restored.is_read && !writes.was_opened;

@@ -114,7 +114,7 @@ void DescribeKeptWrites(const World& world, Plan* plan) {
     text += "; these belong to their version, and return to the backup: " +
             Join(of_plugins, kMostNamedInCopy);
   } else if (undo.has_writes && !world.contents.marks.is_read) {
-    text += "; plugins' indexes and Dashboards' objects return to the backup";
+    text += "; cluster settings, plugins' indexes and Dashboards' objects return to the backup";
   }
   undo.loss = text + undo.loss;
 }

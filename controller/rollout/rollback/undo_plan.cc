@@ -266,6 +266,7 @@ void Expect(const Rollout& undone, const History& history, Plan* plan) {
   plan->expected = member * plan->batches;
   // A copy comes back as fast as it was made, and closed nodes start twice.
   if (plan->request.tier == 2 || PlansClosedStart(*plan)) plan->expected += member;
+  if (plan->undo->has_writes) plan->expected += member;  // the temporary node's start
   if (plan->request.tier == 3 && undone.snapshot.started_at && undone.snapshot.ended_at) {
     plan->expected += 2 * (*undone.snapshot.ended_at - *undone.snapshot.started_at);
   }

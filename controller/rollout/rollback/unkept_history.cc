@@ -1,18 +1,37 @@
 #include "controller/rollout/rollback/unkept_history.h"
 
+#include <algorithm>
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
 namespace {
+
+// Whether it was closed before its copy, and a repair has then started the nodes on its data.
+bool WasCompletedByRepair(const Rollout& rollback, const UpgradeHistory& history) {
+  if (!HasReplacedData(rollback) || !HasEnded(rollback.phase) || LacksSnapshotData(rollback) ||
+      rollback.phase == Phase::kRolledBack || rollback.writes.closing == Closing::kNone)
+    return false;
+  bool is_repaired = false;
+  for (const Rollout& later : history.rollouts()) {
+    if (&later == &rollback) break;
+    if (later.plan->undo && NewImageRan(later) &&
+        later.plan->undo->rollout == rollback.plan->undo->rollout)
+      return false;
+    is_repaired = is_repaired || (later.plan->request.repair && later.phase == Phase::kSucceeded);
+  }
+  return is_repaired;
+}
 
 // Newest first.
 std::vector<const Rollout*> RollbacksInEffect(const UpgradeHistory& history) {
   std::vector<const Rollout*> rollbacks;
   for (const Rollout& one : history.rollouts()) {
-    if (one.phase == Phase::kRolledBack && one.plan->undo &&
-        history.UndoneBy(one.plan->undo->rollout) == &one)
+    if ((one.phase == Phase::kRolledBack && one.plan->undo &&
+         history.UndoneBy(one.plan->undo->rollout) == &one) ||
+        WasCompletedByRepair(one, history))
       rollbacks.push_back(&one);
   }
   return rollbacks;
@@ -34,6 +53,11 @@ bool IsSystemIndex(const std::string& name, const IndexMarks& index) {
 }
 
 const Rollout* LatestRollback(const UpgradeHistory& history) {
+  const auto changed = std::ranges::find_if(history.rollouts(), [](const Rollout& one) {
+    return one.plan->ChangesVersion() && NewImageRan(one);
+  });
+  if (changed != history.rollouts().end() && WasCompletedByRepair(*changed, history))
+    return &*changed;
   const Rollout* upgrade = history.LastUpgrade();
   const Rollout* undo = upgrade == nullptr ? nullptr : history.UndoneBy(upgrade->id.str());
   if (undo == nullptr || undo->phase != Phase::kRolledBack) return nullptr;

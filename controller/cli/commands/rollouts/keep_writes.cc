@@ -39,6 +39,7 @@ Exit CopyWrites(Session& session, const std::string& cluster) {
                 Tone::kWarn);
     return is_interrupted ? Exit::kAborted : Exit::kProblems;
   }
+  SayNotes(session, ending);
   const Exit shown = session.Show(ending, RenderKeptWrites(ending, again, session.OutView()));
   return shown == Exit::kOk && !ending.is_complete() ? Exit::kProblems : shown;
 }
