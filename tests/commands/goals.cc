@@ -116,6 +116,8 @@ void ReachGoal(Owner& owner, const Sequence& sequence) {
     owner.SendRequestsLeftByClose();
     owner.Type(command, [limit = Now() + 2h] { return Now() < limit; });
     if (NeedsOwner(owner, sequence)) return;
+    if (absl::StrContains(owner.last_result.output, " --keep-writes"))
+      owner.oracle.GiveUpRetained();
     if (const std::string chosen = EarlierRollback(owner); !chosen.empty())
       owner.Type(chosen + " --yes", [limit = Now() + 2h] { return Now() < limit; });
     if (NeedsOwner(owner, sequence)) return;

@@ -69,6 +69,15 @@ void Oracle::OnDeleted(const std::vector<Document>& documents) {
   given_up_.insert(documents.begin(), documents.end());
 }
 
+void Oracle::GiveUpRetained() {
+  const auto retains = [](const SimHost& host) { return !host.retained().empty(); };
+  if (std::ranges::none_of(site_.hosts, retains)) return;
+  const std::set<Document> present = PresentDocuments();
+  for (const auto& [document, at] : acknowledged_) {
+    if (!present.contains(document)) given_up_.insert(document);
+  }
+}
+
 std::set<Document> Oracle::PresentDocuments() const {
   std::set<Document> present;
   for (const auto& [index, documents] : site_.cluster.Documents())
@@ -169,12 +178,7 @@ void Oracle::OnStarted(const std::string& rollout, const std::string& command,
   if (IsRefusal(result.exit)) return;
   AcceptLoss(rollout, result.output);
   // Of a plan that upgrades while writes are only in the retained data.
-  if (absl::StrContains(result.output, "can no longer be kept")) {
-    const std::set<Document> present = PresentDocuments();
-    for (const auto& [document, at] : acknowledged_) {
-      if (!present.contains(document)) given_up_.insert(document);
-    }
-  }
+  if (absl::StrContains(result.output, "can no longer be kept")) GiveUpRetained();
   if (absl::StrContains(result.output, "Roll back shop") && !rolled_back_at_)
     rolled_back_at_ = started_at_;
 }

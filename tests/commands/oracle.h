@@ -32,6 +32,8 @@ class Oracle {
   // During a rollback. That client also reads.
   void OnRaced(Document document);
   void OnDeleted(const std::vector<Document>& documents);
+  // The missing documents, which Drover has said are in the retained data.
+  void GiveUpRetained();
   void BeforeCommand();
   // Returns whether the command has reported a success.
   bool AfterCommand(const std::string& command, const Result& result);

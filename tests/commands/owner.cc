@@ -200,9 +200,10 @@ void Owner::CarryOut(const std::string& instruction) {
 void Owner::Follow(const std::string& printed, const std::function<bool()>& during) {
   // The first would accept a loss unread, and the others need what this installation lacks.
   if (StartsWithAny(printed, {"drover dismiss", "drover token", "drover snapshot",
-                              "drover cluster apply", "drover host add", "drover host revoke"}) ||
-      printed.ends_with(" --keep-writes"))
+                              "drover cluster apply", "drover host add", "drover host revoke"}))
     return;
+  // Only the lab can run that merge.
+  if (printed.ends_with(" --keep-writes")) return oracle.GiveUpRetained();
   if (!printed.starts_with("drover ")) {
     CarryOut(printed);
     return drover.Pass(kBootTime);

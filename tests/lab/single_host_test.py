@@ -209,7 +209,7 @@ class ScreensTest(SingleHostCase):
         print(screen, file=sys.stderr)
         self.assertEqual(status, 0)
         screen = re.sub(r"^    .* waits for .*\n(    .*\n)*", "", screen, flags=re.MULTILINE)  # on a slow machine
-        self.assertLessEqual(len(screen.splitlines()), 27 if "--discard-writes" in screen else 25)
+        self.assertLessEqual(len(screen.splitlines()), 30 if "open to clients" in screen else 25)
         self.assert_commands_parse(screen, expected=True)
         screen = screen.replace(f"DROVER_LOCAL_DIR={self.state} {BIN}/drover", "sudo drover")
         return f"$ sudo drover {' '.join(arguments)}\n" + screen.replace(images.reference(""), f"{OFFICIAL}:")

@@ -117,13 +117,11 @@ TEST_F(NightTest, RollsBackACrashIfNobodyHasWritten) {
   Expect(0, "ok: ");
 }
 
-TEST_F(NightTest, LeavesACrashAfterWritesToAPerson) {
+TEST_F(NightTest, RollsBackACrashWithTheWrites) {
   site_.clients_write = true;
   Publish(Defect::kCrashesSoon);
-  Expect(5, "not rolled back: a rollback loses");
-  Publish();
-  Expect(5, "drover rollout rollback");
-  EXPECT_EQ(PatchOn(node_), 2);
+  EXPECT_THAT(Expect(6, "rolled back"), HasSubstr("Kept every write"));
+  EXPECT_EQ(site_.world.cluster.Documents(), site_.acknowledged);
 }
 
 TEST_F(NightTest, ANewSettingIsALossToo) {
@@ -133,21 +131,23 @@ TEST_F(NightTest, ANewSettingIsALossToo) {
   Expect(5, "loses the changes to setting search.max_buckets");
 }
 
-TEST_F(NightTest, AWriteDuringTheRollbacksTrialStopsIt) {
+TEST_F(NightTest, AWriteDuringTheRollbacksTrialIsKept) {
   Publish(Defect::kCrashesSoon);
   drover_.DroverFor(2min, command_);
   site_.during_trial = [this] { site_.Write(); };
-  Expect(5, "its rollback has not finished");
-  Expect(5, "clients have written");
-  EXPECT_TRUE(node_.running() && PatchOn(node_) == 2);
+  EXPECT_THAT(Expect(6, "rolled back"), HasSubstr("Kept every write"));
+  EXPECT_EQ(site_.world.cluster.Documents(), site_.acknowledged);
 }
 
-TEST_F(NightTest, TheRollbackCountsOnlyOnceTheIndexesAreBack) {
+TEST_F(NightTest, AWriteIsKeptAlsoWhileTheIndexesAreNotBack) {
   Publish(Defect::kCrashesSoon);
   drover_.DroverFor(2min, command_);
-  site_.during_trial = [this] { site_.world.recovers_at = Now() + 1min; };
+  site_.during_trial = [this] {
+    site_.Write();
+    site_.world.recovers_at = Now() + 1min;
+  };
   Expect(6, "rolled back");
-  EXPECT_GE(node_.stopped_at(), site_.world.recovers_at);
+  EXPECT_EQ(site_.world.cluster.Documents(), site_.acknowledged);
 }
 
 TEST_F(NightTest, DoesNotRollBackAPersonsUpgrade) {

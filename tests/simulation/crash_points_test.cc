@@ -53,7 +53,9 @@ void ExpectSameEnd(const Scenario& scenario) {
   const std::string version = scenario.restart || undone ? kOldVersion : kNewVersion;
   ASSERT_EQ(outcome.members_at, std::vector<std::string>(3, version)) << Report(scenario);
   // Stopped, edited and started once: a verb that a crash interrupts is looked at, never repeated.
-  const HostChanges once = {1, 1, scenario.restart ? 0 : 1};
+  // A rollback from a backup starts its nodes closed first.
+  const int starts = scenario.undo > 1 ? 2 : 1;
+  const HostChanges once = {starts, starts, scenario.restart ? 0 : 1};
   const int changed = scenario.undo == 1 ? 1 : 3;
   ASSERT_EQ(std::count(outcome.changes.begin(), outcome.changes.end(), once), changed)
       << Report(scenario);

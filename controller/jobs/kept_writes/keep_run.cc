@@ -38,7 +38,7 @@ rollout::Record EventOfKeptWrites(const KeepWritesResponse& ending, const std::s
 rollout::WritesUpdated UpdateAfter(const KeepPlan& plan, const KeepWritesResponse& ending,
                                    const std::string& by) {
   rollout::WritesUpdated update{
-      ending.is_complete() ? rollout::WritesState::kKept : plan.writes.state,
+      ending.is_complete() ? rollout::WritesState::kKept : rollout::WritesState::kWaiting,
       ResultOfMerge(plan.writes.copy, ending)};
   std::vector<std::string> whole;
   for (const control::v1::KeptIndex& index : ending.indexes()) {

@@ -95,7 +95,8 @@ StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const Wor
     for (const ImageView& image : match.project->images) {
       if (image.reference == node.service.image) node.image_version = VersionInImage(image);
     }
-    const bool serves = world.cluster.NodeWithId(node.facts().node_id) != nullptr;
+    const bool is_closed = node.service.container && node.service.container->closed;
+    const bool serves = !is_closed && world.cluster.NodeWithId(node.facts().node_id) != nullptr;
     node.is_stuck = IsStuck(node.service, node.health, world);
     node.down = (!serves && (node.health.needs_start || CannotJoin(node, world.cluster))) ||
                 AwaitsEditedSettings(node.service, node.health, world);

@@ -22,8 +22,9 @@ constexpr Millis kShardsSettle{15'000};
 bool RunsWithoutRepair(const Engine& e, int i, const World& world) {
   const PlannedMember& planned = e.planned(i);
   const NodeFacts& facts = *world.Service(planned.host, planned.project, planned.service)->node;
-  // The repair was asked to replace that image, which may run between two crashes.
   const auto& container = world.Service(planned.host, planned.project, planned.service)->container;
+  if (container && container->closed) return false;
+  // The repair was asked to replace that image, which may run between two crashes.
   if (!e.plan().request.image.empty() && container && container->image != planned.to_image)
     return false;
   if (std::ranges::count(e.plan().request.members,

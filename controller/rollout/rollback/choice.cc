@@ -12,6 +12,7 @@
 #include "controller/rollout/rollback/current_nodes.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_refusal.h"
+#include "controller/rollout/rollback/unkept_history.h"
 #include "controller/rollout/step.h"
 
 namespace drover::rollout {
@@ -83,6 +84,15 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
   };
   DROVER_RETURN_IF_ERROR(explained(CheckUndoable(upgrade)));
   if (tier == 0 && HasNothingToUndo(upgrade, world)) {
+    // A repair has started the nodes on the data of a rollback that was closed.
+    if (const Rollout* last = LatestRollback(history);
+        last != nullptr && last->phase != Phase::kRolledBack &&
+        last->writes.state == WritesState::kWaiting) {
+      return FailedPrecondition(
+          "rollback " + last->id.str() +
+          " has restored the backup, but not the writes since. To merge them: " +
+          printed::KeepWrites(upgrade.plan->spec.name));
+    }
     choice.method = RollbackMethod::kNothingToReplace;
   } else if (world == nullptr) {
     const std::optional<int> expected =

@@ -267,7 +267,8 @@ NamedEvent Snapshot(const std::string& name, const std::string& state, const std
 // The one call to the cluster that is outstanding.
 ActionId CallOf(const Sample& sample) {
   for (const Outstanding& o : sample.rollout.outstanding) {
-    if (std::holds_alternative<PutSettings>(o.action) || std::holds_alternative<Flush>(o.action) ||
+    if (std::holds_alternative<RestoreMetadata>(o.action) ||
+        std::holds_alternative<PutSettings>(o.action) || std::holds_alternative<Flush>(o.action) ||
         std::holds_alternative<StartPolicies>(o.action) ||
         std::holds_alternative<AddVotingExclusion>(o.action) ||
         std::holds_alternative<ClearVotingExclusions>(o.action) ||
