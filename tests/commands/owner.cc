@@ -151,7 +151,7 @@ void Owner::CompareAdvice() {
   const std::string status =
       is_status ? last_result.output : drover.Drover(" status", nullptr).output;
   for (const std::string& command : RecommendedByStatus(status)) {
-    if (OnlyShows(command)) continue;
+    if (OnlyShows(command) || command.ends_with(" --keep-writes")) continue;
     if (recommended_.empty()) {
       recommended_ = command;
       continue;
