@@ -144,15 +144,11 @@ void AddFirstAttempt(const std::vector<Rollout>& newest, const World& world, Pla
   if (!first.ok() || !(*first)->plan->StopsAll()) return;
   undo.first_attempt = (*first)->id.str();
   if (undo.keeps_writes) {
-    const RetainedWrites& latest = last->writes;
     const Undo& before = *(*first)->plan->undo;
     undo.has_writes = (*first)->writes.state == WritesState::kWaiting || before.has_writes ||
                       (!before.keeps_writes && before.lossy) || WasCopiedTo(**first);
-    const WriteMarks& opened = latest.is_exact ? latest.restored : undo.expected.marks;
-    undo.attempt_has_served =
-        last->plan->undo->attempt_has_served ||
-        (MayHaveServed(*last, world) &&
-         (!world.contents.marks.is_read || HaveClientsWritten(opened, world.contents.marks)));
+    // Clients that can reach it may still write after this plan.
+    undo.attempt_has_served = last->plan->undo->attempt_has_served || MayHaveServed(*last, world);
     if (undo.attempt_has_served)
       undo.loss +=
           "; loses what was written since rollback " + undo.first_attempt + " replaced the data";
