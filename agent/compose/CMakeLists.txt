@@ -3,6 +3,7 @@ drover_room(drover_compose
     compose_verbs.cc
     make_host_verbs.cc
     containers/closing.cc
+    containers/settings_file.cc
     containers/definition.cc
     containers/dry_run_up.cc
     containers/edited_config.cc
@@ -60,7 +61,6 @@ drover_room(drover_compose
     rehearsal/node_connection.cc
     rehearsal/node_copy.cc
     rehearsal/rehearsals.cc
-    rehearsal/settings_file.cc
     trial/trial_access.cc
     trial/trial_container.cc
     trial/trial_memory.cc

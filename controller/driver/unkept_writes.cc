@@ -37,8 +37,9 @@ StatusOr<std::vector<rollout::UnkeptWrites>> LoadUnkeptWrites(store::RolloutStor
                                                               const std::string& cluster) {
   DROVER_ASSIGN_OR_RETURN(
       const auto rollbacks,
-      store.FindEntries(
-          {.cluster = cluster, .ended_as = {rollout::Phase::kRolledBack}, .limit = 1}));
+      store.FindEntries({.cluster = cluster,
+                         .ended_as = {rollout::Phase::kRolledBack, rollout::Phase::kAborted},
+                         .limit = 1}));
   if (rollbacks.empty()) return std::vector<rollout::UnkeptWrites>();
   DROVER_ASSIGN_OR_RETURN(const auto history, LoadHistory(store, cluster));
   return FindUnkeptWrites(history);

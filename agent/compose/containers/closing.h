@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "agent/compose/rehearsal/settings_file.h"
+#include "agent/compose/containers/settings_file.h"
 #include "agent/docker/engine.h"
 #include "common/base/status.h"
 #include "drover/agent/v1/host.pb.h"

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "agent/compose/containers/settings_file.h"
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/inspection/host_reporter.h"
-#include "agent/compose/rehearsal/settings_file.h"
 #include "agent/compose/trial/trial_container.h"
 #include "agent/policy/policy.h"
 #include "agent/volumes/backup_cost.h"

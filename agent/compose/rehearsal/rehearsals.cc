@@ -6,11 +6,11 @@
 #include <thread>
 #include <utility>
 
+#include "agent/compose/containers/settings_file.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/rehearsal/node_connection.h"
 #include "agent/compose/rehearsal/node_copy.h"
-#include "agent/compose/rehearsal/settings_file.h"
 #include "agent/docker/image_store.h"
 #include "common/base/log.h"
 #include "common/base/retained_image.h"

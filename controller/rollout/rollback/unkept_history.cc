@@ -9,20 +9,20 @@
 namespace drover::rollout {
 namespace {
 
-// Whether it was closed before its copy, and a repair has then started the nodes on its data.
-bool WasCompletedByRepair(const Rollout& rollback, const UpgradeHistory& history) {
+// Whether it was closed before its copy, and another rollout has gone on with its data.
+bool WasLeftWithoutCopy(const Rollout& rollback, const UpgradeHistory& history) {
   if (!HasReplacedData(rollback) || !HasEnded(rollback.phase) || LacksSnapshotData(rollback) ||
       rollback.phase == Phase::kRolledBack || rollback.writes.closing == Closing::kNone)
     return false;
-  bool is_repaired = false;
+  bool has_gone_on = false;
   for (const Rollout& later : history.rollouts()) {
     if (&later == &rollback) break;
     if (later.plan->undo && NewImageRan(later) &&
         later.plan->undo->rollout == rollback.plan->undo->rollout)
       return false;
-    is_repaired = is_repaired || (later.plan->request.repair && later.phase == Phase::kSucceeded);
+    has_gone_on = has_gone_on || !later.plan->undo;
   }
-  return is_repaired;
+  return has_gone_on;
 }
 
 // Newest first.
@@ -31,7 +31,7 @@ std::vector<const Rollout*> RollbacksInEffect(const UpgradeHistory& history) {
   for (const Rollout& one : history.rollouts()) {
     if ((one.phase == Phase::kRolledBack && one.plan->undo &&
          history.UndoneBy(one.plan->undo->rollout) == &one) ||
-        WasCompletedByRepair(one, history))
+        WasLeftWithoutCopy(one, history))
       rollbacks.push_back(&one);
   }
   return rollbacks;
@@ -56,7 +56,7 @@ const Rollout* LatestRollback(const UpgradeHistory& history) {
   const auto changed = std::ranges::find_if(history.rollouts(), [](const Rollout& one) {
     return one.plan->ChangesVersion() && NewImageRan(one);
   });
-  if (changed != history.rollouts().end() && WasCompletedByRepair(*changed, history))
+  if (changed != history.rollouts().end() && WasLeftWithoutCopy(*changed, history))
     return &*changed;
   const Rollout* upgrade = history.LastUpgrade();
   const Rollout* undo = upgrade == nullptr ? nullptr : history.UndoneBy(upgrade->id.str());

@@ -8,8 +8,8 @@
 #include <atomic>
 #include <thread>
 
+#include "agent/compose/containers/settings_file.h"
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/rehearsal/settings_file.h"
 #include "common/base/files.h"
 #include "common/rpc/proto_time.h"
 #include "tests/unit/agent/compose/fake_engine.h"

@@ -1,4 +1,4 @@
-#include "agent/compose/rehearsal/settings_file.h"
+#include "agent/compose/containers/settings_file.h"
 
 #include <yaml-cpp/yaml.h>
 

@@ -1,6 +1,6 @@
 // Puts the settings of a rehearsal into the configuration file of its container.
-#ifndef DROVER_AGENT_COMPOSE_REHEARSAL_SETTINGS_FILE_H_
-#define DROVER_AGENT_COMPOSE_REHEARSAL_SETTINGS_FILE_H_
+#ifndef DROVER_AGENT_COMPOSE_CONTAINERS_SETTINGS_FILE_H_
+#define DROVER_AGENT_COMPOSE_CONTAINERS_SETTINGS_FILE_H_
 
 #include <functional>
 #include <optional>
@@ -39,4 +39,4 @@ StatusOr<std::string> CreateWithSettings(
 
 }  // namespace drover::agent
 
-#endif  // DROVER_AGENT_COMPOSE_REHEARSAL_SETTINGS_FILE_H_
+#endif  // DROVER_AGENT_COMPOSE_CONTAINERS_SETTINGS_FILE_H_
