@@ -142,10 +142,10 @@ class SingleHostCase(unittest.TestCase):
             self.call("PUT", f"/books/_doc/{number}?refresh", {"title": "before"})
         self.call("GET", "/_cluster/health?wait_for_no_initializing_shards&wait_for_events=languid")
 
-    def assert_cluster(self, version, nodes=1):
+    def assert_cluster(self, version, nodes=1, documents=DOCUMENTS):
         self.await_cluster(nodes)
         self.assertEqual([node["version"] for node in self.call("GET", "/_cat/nodes?format=json&h=version")], [version] * nodes)
-        self.assertEqual(self.call("GET", "/books/_count")["count"], DOCUMENTS)
+        self.assertEqual(self.call("GET", "/books/_count")["count"], documents)
         self.assertNotIn("allocation", json.dumps(self.call("GET", "/_cluster/settings")))
 
     def join(self):
@@ -232,7 +232,7 @@ class ScreensTest(SingleHostCase):
         self.call("PUT", "/books/_doc/later?refresh", {})
         self.expect(self.drover("status", "."), 0, "nothing needs attention", NEW)
         rollback = self.converse("rollback", ".")
-        self.assert_cluster(OLD)
+        self.assert_cluster(OLD, documents=DOCUMENTS + 1)
         self.expect(self.drover("rollback", ".", "--yes"), 1, "already rolled back")
         self.assert_in_manual(upgrade, "docs/getting-started/single-host.md")
         self.assert_in_manual(rollback, "docs/getting-started/single-host.md")

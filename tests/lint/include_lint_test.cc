@@ -51,8 +51,8 @@ const std::vector<Room> kRooms = {
       "drover/agent/", "nlohmann/", "yaml-cpp/"}},
     // These two do not depend on the operations.
     {"agent/compose/containers",
-     {"agent/registry/registry_http.h", "common/", "agent/compose/project/", "agent/docker/",
-      "agent/volumes/", "agent/policy/", "drover/agent/", "nlohmann/"}},
+     {"agent/registry/registry_http.h", "yaml-cpp/", "common/", "agent/compose/project/",
+      "agent/docker/", "agent/volumes/", "agent/policy/", "drover/agent/", "nlohmann/"}},
     {"agent/compose/inspection",
      {"common/", "agent/compose/containers/", "agent/compose/editing/", "agent/compose/project/",
       "agent/compose/verbs.h", "agent/docker/", "agent/policy/", "agent/process/",

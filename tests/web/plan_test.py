@@ -69,7 +69,10 @@ class PlanTest(PageTest):
         self.go(PLAN)
         self.browser.click("Plan it without the writes")
         self.browser.wait("new plan", lambda: self.browser.run("return location.hash") == "#/plan/9b21d0c5")
-        self.assertEqual({"id": "7f3c9a1e", "tier": 2, "discard_writes": True}, fields_set(self.made("RolloutService/RollBackRollout")[-1]))
+        self.assertEqual(
+            {"id": "7f3c9a1e", "tier": 2, "discard_writes": True},
+            fields_set(self.made("RolloutService/RollBackRollout")[-1]),
+        )
 
     def test_a_request_is_not_guessed_for_a_plan_without_one(self):
         self.world.plan_details = {}
