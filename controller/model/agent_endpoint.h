@@ -64,6 +64,7 @@ inline bool IsTlsEndpoint(const std::string& url) {
 inline std::vector<std::string> ClosedEndpoints(const ClusterSpec& spec) {
   const char* scheme = std::ranges::any_of(spec.endpoints, IsTlsEndpoint) ? "https" : "http";
   std::vector<std::string> urls;
+  urls.reserve(spec.members.size());
   for (const MemberSpec& one : spec.members)
     urls.push_back(AgentEndpoint{scheme, one.host, one.project, one.service, kClosedPort}.Url());
   return urls;
