@@ -33,6 +33,7 @@ using RolloutObserver =
     std::function<void(const rollout::Rollout&, const std::vector<store::StoredRecord>&)>;
 // Every committed record of rollouts and fleet, in the order of their sequence.
 using RecordObserver = std::function<void(const store::StoredRecord&)>;
+using RolloutCheck = std::function<Status(const rollout::Rollout&)>;
 using SubscriptionId = uint64_t;
 
 // Keeps rollouts and other jobs off a cluster until it is destroyed.
@@ -104,6 +105,13 @@ class Coordinator {
   // says what would.
   virtual StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,
                                          const rollout::Asked& asked) = 0;
+  // The same, unless `check` refuses the state to which the request would apply. It must not block.
+  virtual StatusOr<rollout::Rollout> AskIf(const std::string& rollout_id,
+                                           const rollout::Asked& asked, const RolloutCheck& check) {
+    DROVER_ASSIGN_OR_RETURN(const rollout::Rollout rollout, Get(rollout_id));
+    DROVER_RETURN_IF_ERROR(check(rollout));
+    return Ask(rollout_id, asked);
+  }
 
   // For a rollback that has ended.
   virtual Status UpdateWrites(const RolloutId& /*rollback*/,

@@ -231,20 +231,23 @@ StatusOr<rollout::Rollout> LiveCoordinator::Start(const std::string& plan_id, co
   return rollout;
 }
 
-StatusOr<rollout::Rollout> LiveCoordinator::Ask(const std::string& rollout_id,
-                                                const rollout::Asked& asked) {
+StatusOr<rollout::Rollout> LiveCoordinator::AskIf(const std::string& rollout_id,
+                                                  const rollout::Asked& asked,
+                                                  const RolloutCheck& check) {
   DROVER_ASSIGN_OR_RETURN(const RolloutId id, Resolve(rollout_id));
   if (asked.request == rollout::Request::kAbort || asked.request == rollout::Request::kResume)
     DROVER_RETURN_IF_ERROR(InspectUnfinishedNodes(id));
   const Status status = loop_.Call<Status>(
-      [this, id, asked] {
+      [this, id, asked, check] {
         const rollout::Rollout* rollout = driver_->Find(id);
         if (rollout == nullptr) {
           DROVER_ASSIGN_OR_RETURN(const rollout::Rollout ended, store_.LoadRollout(id));
           DROVER_RETURN_IF_ERROR(rollout::CanAsk(ended, asked));
+          DROVER_RETURN_IF_ERROR(check(ended));
           return Handle(id, asked);
         }
         DROVER_RETURN_IF_ERROR(rollout::CanAsk(*rollout, asked));
+        DROVER_RETURN_IF_ERROR(check(*rollout));
         return Handle(id, asked);
       },
       Unavailable("the controller is stopping"));

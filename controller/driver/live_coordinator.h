@@ -79,7 +79,11 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(const rollout::PlanRequest& wanted,
                                                             const std::string& by) override;
   StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,
-                                 const rollout::Asked& asked) override;
+                                 const rollout::Asked& asked) override {
+    return AskIf(rollout_id, asked, [](const rollout::Rollout&) { return OkStatus(); });
+  }
+  StatusOr<rollout::Rollout> AskIf(const std::string& rollout_id, const rollout::Asked& asked,
+                                   const RolloutCheck& check) override;
   StatusOr<rollout::Rollout> Get(const std::string& rollout_id) override;
   StatusOr<rollout::Rollout> GetInspected(const std::string& rollout_id) override;
   std::optional<rollout::ClusterSpec> AppliedFile(const std::string& cluster) override {

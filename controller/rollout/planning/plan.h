@@ -223,6 +223,7 @@ struct PlanRequest {
   std::optional<Takeover> takeover = {};
   Millis min_release_age{};     // of what a range chooses
   bool discard_writes = false;  // of a rollback or a revert
+  std::string campaign = {};    // the ID of the one that asks
 
   bool Waives(const std::string& check) const;
   // The same containers start again, so no edit of their files takes effect.

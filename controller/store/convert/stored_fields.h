@@ -69,7 +69,7 @@ DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, 
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
               leave_failed, unattended, resolved, target_notes, lookup, rejected_elsewhere,
               companion_images, repair, min_healthy_time, companions_only, backup_only, restored,
-              takeover, min_release_age, discard_writes)
+              takeover, min_release_age, discard_writes, campaign)
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
