@@ -123,6 +123,7 @@ struct CopyEnded {
   std::string error = {};  // why it has broken off
   bool may_pass = false;   // that error
   bool is_open = false;    // the cluster that should be closed
+  WriteMarks backup = {};  // if it has read these, it has copied nothing yet
 };
 
 struct TimerFired {

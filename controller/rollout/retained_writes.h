@@ -38,6 +38,8 @@ struct RetainedWrites {
   bool was_opened = false;  // by somebody else, so clients may have written
   bool is_exact = false;    // no client had written when `restored` was read
   bool needs_open_copy = false;
+  // Of the restored volume backups before the first copy, if the plan has no marks.
+  WriteMarks backup = {};
 };
 
 }  // namespace drover::rollout

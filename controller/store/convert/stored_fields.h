@@ -196,7 +196,7 @@ DROVER_STORED(rollout::HookState, members, pending, timeouts)
 DROVER_STORED(rollout::CopyResult, finished, problems, is_final, deferred, of_plugins, copied,
               deleted)
 DROVER_STORED(rollout::RetainedWrites, restored, state, copy, closing, was_opened, is_exact,
-              needs_open_copy)
+              needs_open_copy, backup)
 DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
               refused, changes, batch, members, companions, cleanup, hooks, clear_archived,
               lost_settings, no_return_announced, snapshot, snapshot_done, rolling, restoring,
