@@ -35,6 +35,7 @@ struct NodeRun {
   bool started_before = false;
   std::string root_cause = {};
   bool disk_full = false;
+  std::string join_fault = {};
   bool operator==(const NodeRun&) const = default;
 };
 

@@ -377,9 +377,10 @@ struct ServiceView {
   std::optional<BackupEstimate> backup = std::nullopt;
   // Why its data could not be restored or set aside; empty if it could. No value: not checked.
   std::optional<std::string> restore_obstacle = std::nullopt;
-  // These two are described in drover.agent.v1.Service.
+  // These three are described in drover.agent.v1.Service.
   std::map<std::string, std::string> depends_on = {};
   std::vector<std::string> compose = {};
+  std::vector<std::string> unset_variables = {};
   std::vector<PathFault> path_faults = {};
 };
 
@@ -440,6 +441,7 @@ struct HostView {
   std::optional<Time> booted_at = std::nullopt;  // by the controller's clock
   std::map<std::string, HookView> hooks = {}, actions = {};
   std::optional<KeptRehearsal> kept_rehearsal = std::nullopt;
+  std::set<std::string> addresses = {};  // IPv4
 
   const ProjectView* Project(const std::string& project) const;
 };

@@ -148,6 +148,7 @@ struct MemberState {
   // When the rollout last stopped or started its container. A later start was somebody else's.
   std::optional<Time> operated_at;
   std::string join_error;  // why the cluster cannot be asked whether the node has joined
+  std::string join_fault;  // why it has not, by its log
   bool booting = false;    // its host reports that it has not finished starting
   std::optional<StartCheck> start_check;
   ReturnStep return_step = ReturnStep::kNone;

@@ -121,7 +121,7 @@ DROVER_STORED(rollout::ReturnBackup, state_, name_, error_)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
               node, unclean_stop, crashed, backup, aside, container, skipped, held, restoring,
               progress_mark, progress_at, wait, failure, attempts, late_stops, step_since,
-              operated_at, join_error, booting, start_check, return_step, half_restored,
+              operated_at, join_error, join_fault, booting, start_check, return_step, half_restored,
               return_backup, watch, new_security, closed)
 DROVER_STORED(rollout::NodeWatch, serving_since, silent_since, retried_at, needs_restart,
               endpoint_was_down)
