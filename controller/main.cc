@@ -46,6 +46,7 @@
 #include "controller/metrics/numbers.h"
 #include "controller/opensearch/cluster_api.h"
 #include "controller/opensearch/http/ask_urls.h"
+#include "controller/opensearch/http/refused_logins.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/store/postgres.h"
 #include "controller/store/store.h"
@@ -260,6 +261,7 @@ Status Controller::Build() {
   options.tunnel_directory = config.data_folder + "/tunnels";
   if (standby) options.takeover_allowance = rpc::kStandbyPingInterval + rpc::kStandbyPingTimeout;
   DROVER_ASSIGN_OR_RETURN(gateway, fleet::Gateway::Make(options, *authority, *store, clock));
+  opensearch::RememberRefusedLogins(config.data_folder + "/refused-logins", &clock);
   const opensearch::ClusterApiFactory cluster_api = driver::WithServices(
       [tunnels = gateway.get()](const rollout::ClusterSpec& spec) {
         return opensearch::MakeRestClusterApi(spec, tunnels);

@@ -6,6 +6,7 @@
 #include <set>
 #include "common/base/words.h"
 #include "controller/model/agent_endpoint.h"
+#include "controller/opensearch/http/refused_logins.h"
 #include "controller/opensearch/inspect.h"
 #include "controller/opensearch/parse/json_access.h"
 
@@ -73,6 +74,7 @@ Status ReloadSecurity(RestClient& client) {
   const RestRequest reload{.method = "DELETE", .path = "/_plugins/_security/api/cache"};
   DROVER_ASSIGN_OR_RETURN(const RestAnswer reloaded, client.Call(reload));
   DROVER_RETURN_IF_ERROR(JudgeSecurityAnswer(reload, reloaded));
+  RetryPassword(client.spec().auth.password_file);  // the restored users may have it
   // Each node answers for itself, so its 503 must not be treated as an unreachable endpoint.
   const RestRequest health{.path = "/_plugins/_security/health", .repeatable = false};
   const std::vector<std::string>& urls = client.spec().endpoints;

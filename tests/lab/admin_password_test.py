@@ -30,10 +30,10 @@ volumes:
 
 
 class SecuredCase(RepairCase):
-    def start_secured(self):
+    def start_secured(self, project=PROJECT):
         """The password is only in the shell."""
         distribution.ensure([OLD, NEW])
-        write_file(self.directory / "compose.yaml", PROJECT)
+        write_file(self.directory / "compose.yaml", project)
         self.shell("install", "-d", "-o", "1000", "snapshot-data")
         self.shell(*self.compose, "up", "-d", **{VARIABLE: distribution.ADMIN_PASSWORD})
         ca, container = hosts.folder(HOST) / "demo-ca.pem", self.containers()["opensearch"]["Id"]

@@ -69,6 +69,7 @@ std::string_view SummaryOf(std::string_view method) {
       {"RollBackRollout", "Plan the rollback of a rollout; StartRollout starts the plan"},
       {"StartCampaign", "Start or preview an upgrade or restart of many clusters in waves"},
       {"StartRollout", "Start a saved plan"},
+      {"RetryPassword", "Let the next request send a password that nodes have refused"},
       {"StorePassword", "Store or remove a password file that a cluster file can name"},
       {"StreamClusters", "Stream the results of DiscoverClusters, for a fleet of any size"},
       {"StreamHosts", "Stream all hosts, sorted by name"},

@@ -12,6 +12,7 @@
 #include "controller/jobs/messages.h"
 #include "controller/jobs/selection.h"
 #include "controller/model/version.h"
+#include "controller/opensearch/http/refused_logins.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/same_members.h"
 #include "controller/rollout/planning/snapshots/backup.h"
@@ -316,6 +317,14 @@ Handler ClusterService::StorePassword() {
             StorePasswordFile(parts_.info.data_folder, question.name(), question.password());
         if (path.ok()) answer->set_password_file(*path);
         return rpc::ToGrpc(path.status());
+      });
+}
+
+Handler ClusterService::RetryPassword() {
+  return Unary<pb::RetryPasswordRequest, pb::RetryPasswordResponse>(
+      [](const Caller&, const auto& question, auto*) {
+        opensearch::RetryPassword(question.password_file());
+        return grpc::Status(grpc::Status::OK);
       });
 }
 

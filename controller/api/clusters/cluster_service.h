@@ -34,6 +34,7 @@ class ClusterService final : public Service {
   Handler ValidateCluster();
   Handler TryClusterAccess();
   Handler StorePassword();
+  Handler RetryPassword();
   Handler GetCluster();
   Handler ListClusters();
   Handler RemoveCluster();

@@ -16,6 +16,7 @@
 #include "controller/api/server/unary.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/open_times.h"
+#include "controller/opensearch/http/refused_logins.h"
 #include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
@@ -159,6 +160,14 @@ Status CheckWindow(const jobs::Parts& parts, const std::string& id) {
                            parts.coordinator->AppliedFile(rollout->plan->spec.name));
 }
 
+// The owner may have set the stored password again in OpenSearch.
+void RetryPasswordOf(const jobs::Parts& parts, const std::string& id) {
+  const auto rollout = parts.coordinator->Get(id);
+  if (!rollout.ok()) return;
+  if (const auto spec = parts.coordinator->AppliedFile(rollout->plan->spec.name))
+    opensearch::RetryPassword(spec->auth.password_file);
+}
+
 Status CheckResume(const jobs::Parts& parts, const Caller& caller,
                    const pb::ResumeRolloutRequest& question) {
   if (!question.outside_window()) return CheckWindow(parts, question.id());
@@ -277,6 +286,7 @@ Handler RolloutService::ResumeRollout() {
       [this](const Caller& caller, const auto& question, auto* answer) {
         const Status may = CheckResume(parts_, caller, question);
         if (!may.ok()) return rpc::ToGrpc(may);
+        RetryPasswordOf(parts_, question.id());
         const rollout::Asked asked{rollout::Request::kResume, caller.name, question.reason(),
                                    question.skip(), question.outside_window()};
         return Answer(parts_, caller, parts_.coordinator->Ask(question.id(), asked), answer);

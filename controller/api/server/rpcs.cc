@@ -49,6 +49,7 @@ const std::vector<Rpc>& Rpcs() {
       DROVER_RPC(ClusterService, ValidateCluster, kAdmin, kLocal),
       DROVER_RPC(ClusterService, TryClusterAccess, kAdmin, kRemote),
       DROVER_RPC(ClusterService, StorePassword, kAdmin, kLocal),
+      DROVER_RPC(ClusterService, RetryPassword, kAdmin, kLocal),
       DROVER_RPC(ClusterService, RemoveCluster, kAdmin, kLocal),
       DROVER_RPC(ClusterService, GetCluster, kViewer, kRemote),
       DROVER_RPC(ClusterService, ListClusters, kViewer, kStatus),

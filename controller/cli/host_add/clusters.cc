@@ -118,6 +118,7 @@ class ClusterRegistrar {
   StatusOr<local::AccessError> TryLoginOf(const ClusterFile* known, SeenCluster& cluster,
                                           const std::string& user,
                                           const std::string& password_file) {
+    local::RetryPassword(session_, password_file);
     if (known == nullptr || known->is_generated) return TryLogin(cluster, user, password_file);
     DROVER_ASSIGN_OR_RETURN(const ClusterFile file, known->WithLogin(user, password_file));
     cluster.file.username = user;

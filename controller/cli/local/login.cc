@@ -10,6 +10,7 @@
 #include <system_error>
 
 #include "common/base/files.h"
+#include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/programs.h"
 #include "controller/cli/render/text.h"
@@ -91,6 +92,9 @@ StatusOr<std::string> StoreIfAccepted(Session& session, const std::string& clust
   }
   const StatusOr<std::string> before = ReadFile(path);
   DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, login.password + "\n", 0600));
+  // A timer, or a file that was named earlier, would repeat it without end.
+  if (session.env().CanAsk() && (login.source.empty() || !session.options().password_file.empty()))
+    RetryPassword(session, path);
   const StatusOr<AccessError> refusal = attempt(login.user);
   if (refusal.ok() && refusal->text.empty()) {
     DROVER_RETURN_IF_ERROR(WriteFileAtomically(SourceRecord(state, cluster), login.source, 0600));
@@ -168,6 +172,13 @@ Status ExplainRefusal(const std::string& cluster, const Login& login, const Acce
                          " with the password " +
                          (login.source.empty() ? "given" : "in " + login.source) +
                          " (401): check both, and pass them with --user and --password-file");
+}
+
+void RetryPassword(Session& session, const std::string& password_file) {
+  v1::RetryPasswordRequest request;
+  request.set_password_file(password_file);
+  Ask(session.connection().clusters(), &v1::ClusterService::Stub::RetryPassword, request)
+      .IgnoreError();
 }
 
 bool IsRefusedLogin(const Status& status) {

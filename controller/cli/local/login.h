@@ -65,6 +65,9 @@ bool SkipsLogin(Session& session, const std::string& cluster);
 StatusOr<std::string> LogIn(Session& session, const ClusterFile& file, const std::string& last_user,
                             const TryLogin& attempt);
 
+// For a person's request: the controller sends this password even if it was refused lately.
+void RetryPassword(Session& session, const std::string& password_file);
+
 }  // namespace drover::cli::local
 
 #endif  // DROVER_CONTROLLER_CLI_LOCAL_LOGIN_H_

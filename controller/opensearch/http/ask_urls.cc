@@ -1,6 +1,7 @@
 #include "controller/opensearch/http/ask_urls.h"
 
 #include "controller/opensearch/http/curl_lane.h"
+#include "controller/opensearch/http/refused_logins.h"
 #include "controller/opensearch/http/transfer_failure.h"
 
 namespace drover::opensearch {
@@ -29,10 +30,16 @@ std::vector<std::string> AskUrls(const rollout::ClusterSpec& spec,
   std::vector<Transfer> transfers(urls.size());
   for (size_t i = 0; i < urls.size(); ++i) {
     transfers[i].url = urls[i];
+    transfers[i].endpoint = i;
     transfers[i].timeout = kUrlTimeout;
     transfers[i].connect_timeout = kConnectTimeout;
   }
-  CurlLane().Run(*settings, kUrlAnswerLimit, transfers);
+  const auto run = [&](std::vector<Transfer>& some) {
+    CurlLane().Run(*settings, kUrlAnswerLimit, some);
+  };
+  // Dashboards passes a password on to OpenSearch.
+  settings->username.empty() ? run(transfers)
+                             : RunUnlessRefused(*settings, urls, "", transfers, run);
   std::vector<std::string> answers;
   answers.reserve(transfers.size());
   for (const Transfer& transfer : transfers) answers.push_back(WhyNot(transfer, spec));

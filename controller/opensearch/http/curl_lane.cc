@@ -209,7 +209,7 @@ class Handle {
     SetBlob(easy_, CURLOPT_CAINFO_BLOB, settings.ca_pem);
     SetBlob(easy_, CURLOPT_SSLCERT_BLOB, settings.client_certificate_pem);
     SetBlob(easy_, CURLOPT_SSLKEY_BLOB, settings.client_key_pem);
-    if (settings.username.empty()) return;
+    if (settings.username.empty() || transfer_.without_password) return;
     curl_easy_setopt(easy_, CURLOPT_HTTPAUTH, static_cast<long>(CURLAUTH_BASIC));
     curl_easy_setopt(easy_, CURLOPT_USERNAME, settings.username.c_str());
     curl_easy_setopt(easy_, CURLOPT_PASSWORD, settings.password.c_str());

@@ -29,6 +29,7 @@ struct Transfer {
   bool fresh_connection = false;
   std::string unix_socket = {};  // if set, connects there instead of to the URL's host
   bool trust_peer = false;       // with unix_socket only: the certificate is not verified
+  bool without_password = false;
   // A spare starts only once the other transfers have failed, or have taken a while.
   bool spare = false;
   // If it returns true for the HTTP status, the transfers that have not ended are abandoned.

@@ -8,6 +8,7 @@
 #include "common/base/quoting.h"
 #include "controller/model/local_host.h"
 #include "controller/opensearch/http/refusal.h"
+#include "controller/opensearch/http/refused_logins.h"
 #include "controller/opensearch/http/transfer_failure.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_nodes.h"
@@ -216,6 +217,11 @@ StatusOr<RestClient::Survey> RestClient::AskAll(const std::vector<RestRequest>& 
     if (!reasons.empty() && std::chrono::steady_clock::now() >= give_up) break;
     Judgement judgement = CheckIdentity(settings, endpoint, requests.front().timeout);
     if (judgement.verdict == Verdict::kGiveUp) return judgement.result.status();
+    // Unless one request goes first, a refused password is counted for each of them.
+    if (judgement.result.ok() && judgement.result->status == 0 && !settings.username.empty()) {
+      Judgement first = Send(settings, IdentityRequest(), endpoint);
+      if (first.verdict == Verdict::kAskNext) judgement = std::move(first);
+    }
     if (judgement.verdict == Verdict::kAnswered) {
       judgement = AskRound(settings, requests, endpoint, std::exchange(unknown, {}), survey);
     } else {
@@ -302,7 +308,10 @@ void RestClient::RunByTransport(std::vector<Transfer>& transfers) {
 }
 
 void RestClient::Run(const ConnectionSettings& settings, std::vector<Transfer>& transfers) {
-  transport_ != nullptr ? RunByTransport(transfers) : connections_.Run(settings, transfers);
+  if (transport_ != nullptr) return RunByTransport(transfers);
+  // The Security plugin answers this path without a login.
+  RunUnlessRefused(settings, spec_.endpoints, "/_plugins/_security/health", transfers,
+                   [&](std::vector<Transfer>& some) { connections_.Run(settings, some); });
 }
 
 RestClient::Judgement RestClient::Judge(const RestRequest& request, size_t endpoint,
