@@ -295,6 +295,7 @@ Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
   if (seen.has_client_certificate_expires_at())
     next.client_certificate_ends = ToTime(seen.client_certificate_expires_at());
   next.refuses_password = seen.refuses_password();
+  next.certificate_is_not_admin = seen.certificate_is_not_admin();
   if (seen.has_expiring_certificate()) {
     next.expiring_certificate = seen.expiring_certificate();
   } else if (cluster.sample && next.nodes.size() < cluster.spec.members.size()) {

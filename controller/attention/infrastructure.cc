@@ -192,6 +192,16 @@ void AddOwnAccess(const State& state, const Cluster& cluster, const Sample& samp
                    command, result)
         .add_clusters(name);
   }
+  if (sample.certificate_is_not_admin) {
+    const ItemText text{
+        "cluster " + name + " admin certificate",
+        name + " does not accept the stored certificate as an admin certificate",
+        "a rollback from the snapshot needs one that is in plugins.security.authcz.admin_dn",
+        command};
+    AddItem(pb::ATTENTION_KIND_CLUSTER_CERTIFICATE_NOT_ADMIN, pb::SEVERITY_WARNING, text, Time(),
+            result)
+        .add_clusters(name);
+  }
   if (!sample.refuses_password) return;
   const ItemText text{"cluster " + name + " password",
                       name + " refuses the stored password of " + cluster.spec.auth.username,

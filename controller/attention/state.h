@@ -49,7 +49,7 @@ struct Sample {
   Time write_blocks_since{};
   std::optional<pb::NodeCertificate> expiring_certificate;  // kept while a node is missing
   std::optional<Time> client_certificate_ends;              // if that is soon
-  bool refuses_password = false;
+  bool refuses_password = false, certificate_is_not_admin = false;
 };
 
 struct Cluster {

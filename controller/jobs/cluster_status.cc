@@ -173,6 +173,10 @@ void AddOwnAccess(const Parts& parts, rollout::ClusterSpec spec, bool answers, L
   if (*ends < parts.clock->Now() + rollout::kCertificateWarning)
     ToProto(*ends, look->mutable_client_certificate_expires_at());
   if (!answers || spec.auth.username.empty()) return;
+  if (const auto api = parts.cluster_api(spec); api.ok() && (*api)->IsAdmin() == false) {
+    look->set_certificate_is_not_admin(true);
+    return;
+  }
   spec.tls.client_certificate = spec.tls.client_key = "";
   const auto api = parts.cluster_api(spec);
   if (api.ok() && rollout::FaultOf((*api)->Health().status()) == rollout::AccessFault::kLogin)

@@ -66,7 +66,7 @@ groups:
           runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverclusterdown
       - alert: DroverClusterDegraded
         expr: >-
-          max without (kind, severity) (drover_attention{kind=~"cluster_node_missing|cluster_node_unhealthy|cluster_node_unlisted|cluster_mixed_versions|cluster_dashboards_version|cluster_dashboards_unhealthy|cluster_file_downgrade|cluster_password_refused|cluster_writes_blocked",severity!="unknown"})
+          max without (kind, severity) (drover_attention{kind=~"cluster_node_missing|cluster_node_unhealthy|cluster_node_unlisted|cluster_mixed_versions|cluster_dashboards_version|cluster_dashboards_unhealthy|cluster_file_downgrade|cluster_file_upgrade|cluster_password_refused|cluster_certificate_not_admin|cluster_writes_blocked",severity!="unknown"})
         for: 5m
         labels: {severity: warning}
         annotations:

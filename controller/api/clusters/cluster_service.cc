@@ -64,6 +64,7 @@ void Merge(const jobs::Look& look, pb::Cluster* out) {
   if (look.has_client_certificate_expires_at())
     *out->mutable_client_certificate_expires_at() = look.client_certificate_expires_at();
   if (look.refuses_password()) out->set_refuses_password(true);
+  if (look.certificate_is_not_admin()) out->set_certificate_is_not_admin(true);
   out->set_problem(look.problem());
   out->set_problem_cause(look.problem_cause());
   out->set_access_fault(look.access_fault());

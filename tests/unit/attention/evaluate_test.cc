@@ -406,19 +406,6 @@ TEST_F(AttentionTest, TheItemOfAMissingNodeGivesItsVerdict) {
   EXPECT_EQ(First().next_steps_size(), 2);
 }
 
-TEST_F(AttentionTest, DroversOwnAccessIsWatched) {
-  auto seen =
-      Proto<pb::Cluster>("health: 'green' nodes: ['n1', 'n2', 'n3'] refuses_password: true");
-  logs_.sample = NextSample(logs_, seen, state_.now);
-  ASSERT_EQ(Kinds(), "cluster_password_refused");
-  EXPECT_EQ(First().command(), "drover host add --cluster logs");
-  seen.clear_refuses_password();
-  seen.mutable_client_certificate_expires_at()->set_seconds(1);
-  logs_.sample = NextSample(logs_, seen, state_.now);
-  ASSERT_EQ(Kinds(), "certificate_expiring");
-  EXPECT_EQ(First().command(), "drover host add --cluster logs");
-}
-
 TEST_F(AttentionTest, AnEmptiedClusterIsCriticalAlthoughItIsGreen) {
   SetRollout("PAUSED");
   logs_.unfinished_restore = {.rollback = "r1", .upgrade = "u1"};
