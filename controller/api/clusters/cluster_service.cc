@@ -186,16 +186,22 @@ Status ClusterService::Get(const std::string& name, pb::Cluster* out) {
 }
 
 grpc::Status ClusterService::Remove(const Caller& caller, const std::string& name,
-                                    pb::Cluster* out) {
+                                    pb::RemoveClusterResponse* out) {
   const auto record = parts_.clusters->GetCluster(name);
   if (!record.ok()) return rpc::ToGrpc(record.status());
   const auto hold = parts_.coordinator->LockCluster(name, "the removal");
   if (!hold.ok()) return jobs::ClusterBusy(hold.status());
+  const auto registered = parts_.clusters->ListClusters();
+  if (!registered.ok()) return rpc::ToGrpc(registered.status());
+  // First, so that the command can be repeated after a failure.
+  const auto deleted = DeleteStoredFiles(parts_.info.data_folder, *record, *registered);
+  if (!deleted.ok()) return rpc::ToGrpc(deleted.status());
+  for (const std::string& path : *deleted) out->add_deleted_files(path);
   const Status removed = parts_.clusters->RemoveCluster(name);
   if (!removed.ok()) return rpc::ToGrpc(removed);
   // A file of an older version may no longer parse; it can go all the same.
   const auto spec = parts_.parse_cluster_file(record->file, name);
-  Fill(*record, spec.ok() ? *spec : rollout::ClusterSpec(), out);
+  Fill(*record, spec.ok() ? *spec : rollout::ClusterSpec(), out->mutable_cluster());
   rollout::Record event;
   event.kind = "cluster.removed";
   event.text =
@@ -353,7 +359,7 @@ Handler ClusterService::ListClusters() {
 Handler ClusterService::RemoveCluster() {
   return Unary<pb::RemoveClusterRequest, pb::RemoveClusterResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
-        return Remove(caller, question.name(), answer->mutable_cluster());
+        return Remove(caller, question.name(), answer);
       });
 }
 

@@ -48,7 +48,8 @@ class ClusterService final : public Service {
   Status Apply(const Caller& caller, const pb::ApplyClusterRequest& request, bool dry_run,
                pb::ApplyClusterResponse* response);
   Status Get(const std::string& name, pb::Cluster* out);
-  grpc::Status Remove(const Caller& caller, const std::string& name, pb::Cluster* out);
+  grpc::Status Remove(const Caller& caller, const std::string& name,
+                      pb::RemoveClusterResponse* out);
   grpc::Status Check(const Caller& caller, const pb::CheckClusterRequest& request,
                      pb::CheckClusterResponse* response);
   Status List(const pb::ListClustersRequest& request, pb::ListClustersResponse* response);

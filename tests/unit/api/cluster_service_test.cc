@@ -52,6 +52,23 @@ TEST(StoredPasswordsTest, AFileIsPrivateAndStaysInItsDirectory) {
   EXPECT_FALSE(IsFile(path));
 }
 
+TEST(StoredPasswordsTest, ARemovedClusterTakesOnlyWhatDroverStoredForItAlone) {
+  const drover::testing::TempFolder data;
+  const auto put = [&](const char* name) {
+    return StorePasswordFile(data.path(), name, "x").value();
+  };
+  const std::string key = put("a-0123abcd-admin-key.pem"), replaced = put("a-11111111");
+  const std::string renamed = put("old-22222222"), shared = put("a-33333333-admin.pem");
+  const std::string owners = put("a.password"), others = put("a-b-44444444");
+  const store::ClusterRecord a{"a", key + " " + renamed + " " + shared + " " + owners, {}};
+  const store::ClusterRecord b{"b", shared, {}};
+  EXPECT_THAT(DeleteStoredFiles(data.path(), a, {a, b}).value(),
+              ::testing::ElementsAre(key, replaced, renamed));
+  EXPECT_FALSE(IsFile(key));
+  EXPECT_TRUE(IsFile(shared) && IsFile(owners) && IsFile(others));
+  EXPECT_THAT(DeleteStoredFiles(data.path(), b, {b}).value(), ::testing::ElementsAre(shared));
+}
+
 TEST_F(ClusterServiceTest, ARemovedClusterIsForgottenAndRecorded) {
   ASSERT_TRUE(served.clusters.PutCluster({"search", "search h1/search/opensearch", {}}).ok());
   pb::RemoveClusterRequest request;

@@ -254,9 +254,13 @@ Exit Remove(Session& session, const ClusterArgs& args) {
   status =
       session.Call(session.connection().clusters(), &Clusters::RemoveCluster, request, response);
   if (!status.ok()) return session.Fail(status);
-  return session.Show(response.cluster(),
-                      {Line("cluster " + Sanitize(args.name) +
-                            " is unregistered; to register it again: drover cluster apply FILE")});
+  Lines lines;
+  for (const std::string& path : response.deleted_files())
+    lines.emplace_back("deleted " + Sanitize(path));
+  const std::string again = lines.empty() ? "drover cluster apply FILE" : "drover host add HOST";
+  lines.emplace_back("cluster " + Sanitize(args.name) +
+                     " is unregistered; to register it again: " + again);
+  return session.Show(response.cluster(), lines);
 }
 
 // As `upgrade` has them, so that the checks are those of the plan.
