@@ -122,7 +122,7 @@ Lines RenderClusterResult(const ClusterResult& cluster, const local::Hints& hint
   Lines lines(1);
   if (!cluster.status.ok()) {
     AppendWrapped(lines, "error: " + Message(cluster.status), 0, Tone::kBad, view);
-    return lines;
+    if (cluster.change == ClusterChange::kNone) return lines;
   }
   AppendWrapped(lines,
                 "Cluster " + cluster.name + " is " + ChangeName(cluster) + ", with " +
