@@ -29,6 +29,9 @@ struct SeenCluster {
   ClusterFile file;
   v1::DiscoveredCluster discovered;
   bool needs_login = false;
+  // Nodes that looked like its own, but are not in it, and their answer.
+  std::vector<local::ServiceRef> unjoined = {};
+  std::string unjoined_answer = {};
 
   local::AccessError Error() const {
     return local::AccessError(discovered.access_error(), discovered.access_fault());
@@ -50,9 +53,12 @@ class ClusterRegistrar {
       SeenCluster cluster = std::move(queue_.front());
       queue_.pop_front();
       if (ServicesNotIn(cluster.file.members, handled).empty()) continue;
-      if (!options_.cluster.empty() &&
-          local::LocalName(registered_, cluster.file) != options_.cluster)
+      // A node that is starting can look like a second part of a registered cluster.
+      const std::string name = local::LocalName(registered_, cluster.file);
+      if (local::SameCluster(registered_, cluster.file) != nullptr &&
+          std::ranges::count(results, name, &ClusterResult::name) > 0)
         continue;
+      if (!options_.cluster.empty() && name != options_.cluster) continue;
       ClusterResult& result = results.emplace_back();
       result.status = Handle(cluster, result);
       if (result.change == ClusterChange::kNone)
@@ -101,7 +107,15 @@ class ClusterRegistrar {
       if (open != parts.end()) {
         cluster.discovered = open->discovered;
         DROVER_ASSIGN_OR_RETURN(cluster.file, open->file.WithLogin(user, password_file));
-        queue_.insert(queue_.end(), parts.begin(), parts.end());
+        for (const SeenCluster& part : parts) {
+          if (part.Error().text.empty() || part.Error().IsOfLogin()) {
+            queue_.push_back(part);
+          } else if (local::SameCluster(registered_, part.file) == nullptr) {
+            cluster.unjoined.insert(cluster.unjoined.end(), part.file.members.begin(),
+                                    part.file.members.end());
+            cluster.unjoined_answer = part.Error().text;
+          }
+        }
         return local::AccessError();
       }
       if (parts.front().Error().IsOfLogin() || tries == local::kLoginTries)
@@ -232,7 +246,10 @@ class ClusterRegistrar {
       }
     }
     DROVER_RETURN_IF_ERROR(UpdateAdminCertificate(result));
-    return result.change == ClusterChange::kRegister ? OkStatus() : UpdateNodes(cluster, result);
+    if (result.change != ClusterChange::kRegister)
+      DROVER_RETURN_IF_ERROR(UpdateNodes(cluster, result));
+    if (cluster.unjoined.empty()) return OkStatus();
+    return NotJoined(ServicesNotIn(cluster.unjoined, {}), result.name, cluster.unjoined_answer);
   }
 
   [[nodiscard]] ClusterFile Registered(const std::string& name) const {

@@ -6,6 +6,7 @@
 
 #include "common/base/files.h"
 #include "controller/cli/host_add/clusters.h"
+#include "controller/cli/host_add/report.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/project.h"
 #include "tests/unit/agent/compose/temp_folder.h"
@@ -14,6 +15,7 @@ namespace drover::cli {
 namespace {
 
 using local::ClusterFile;
+using ::testing::AllOf;
 using ::testing::HasSubstr;
 
 constexpr char kDiscoveredFile[] = R"(name: shop
@@ -64,11 +66,36 @@ class SecuredClusterService final : public v1::ClusterService::Service {
   bool requires_certificate = false;
 };
 
+constexpr char kUnjoinedFile[] = "name: shop-new\nmembers: [{host: h1, project: new, service: os}]";
+constexpr char kBothFile[] = R"(name: shop
+endpoints: {via: agents, scheme: https, port: 9200}
+members: [{host: h1, project: shop, service: os}, {host: h1, project: new, service: os}]
+)";
+
 class DiscoveringFleet final : public v1::FleetService::Service {
-  grpc::Status StreamClusters(grpc::ServerContext*, const v1::StreamClustersRequest*,
+ public:
+  bool has_unjoined_node = false;
+
+  grpc::Status StreamHosts(grpc::ServerContext*, const v1::StreamHostsRequest*,
+                           grpc::ServerWriter<v1::StreamHostsResponse>*) override {
+    return {};
+  }
+  grpc::Status StreamClusters(grpc::ServerContext*, const v1::StreamClustersRequest* request,
                               grpc::ServerWriter<v1::StreamClustersResponse>* writer) override {
     v1::StreamClustersResponse found;
-    found.add_clusters()->set_file(kDiscoveredFile);
+    const auto add = [&](const char* file, const char* error, v1::AccessFault fault) {
+      v1::DiscoveredCluster* const cluster = found.add_clusters();
+      cluster->set_file(file);
+      cluster->set_access_error(error);
+      cluster->set_access_fault(fault);
+    };
+    // Nodes that do not answer are grouped by their cluster.name.
+    if (has_unjoined_node && std::ranges::count(request->login().containers(), "h1/shop/os") == 0) {
+      add(kBothFile, "answered 401", v1::ACCESS_FAULT_LOGIN);
+    } else {
+      found.add_clusters()->set_file(kDiscoveredFile);
+      if (has_unjoined_node) add(kUnjoinedFile, "not initialized", v1::ACCESS_FAULT_OTHER);
+    }
     writer->Write(found);
     return {};
   }
@@ -144,6 +171,38 @@ TEST_F(AdminCertificateTest, HostAddReplacesAnExpiredOneOnlyWithOneThatWorks) {
   EXPECT_EQ(file_.client_certificate, expired);
   EXPECT_EQ(HostAdd({Write("new.pem", kValidPem), key}), OkStatus());
   EXPECT_EQ(ReadFile(file_.client_certificate).value(), kValidPem);
+}
+
+TEST_F(AdminCertificateTest, HostAddNamesANodeThatHasNotJoined) {
+  file_ = file_.AsGenerated("shop").value();
+  fleet_.has_unjoined_node = true;
+  Session session(env_, options_, connection_.get());
+  const auto results = host_add::RegisterClusters(session, {"h1"}, {"", {}, true}).value();
+  ASSERT_EQ(results.size(), 1U);
+  EXPECT_THAT(Message(results[0].status),
+              AllOf(HasSubstr("h1/new/os has not joined cluster shop (not initialized)"),
+                    HasSubstr("drover logs h1/new/os")));
+}
+
+TEST_F(AdminCertificateTest, HostAddHandlesAClusterOnceWhileANodeStarts) {
+  file_ = file_.WithMembers({{"h1", "new", "os"}}).value().AsGenerated("shop").value();
+  fleet_.has_unjoined_node = true;
+  Session session(env_, options_, connection_.get());
+  const auto results = host_add::RegisterClusters(session, {"h1"}, {"shop", {}, true}).value();
+  ASSERT_EQ(results.size(), 1U);
+  EXPECT_EQ(results[0].status, OkStatus());
+  EXPECT_EQ(file_.members.size(), 2U);
+}
+
+TEST_F(AdminCertificateTest, HostAddSaysWhatItHasRegisteredBeforeAnError) {
+  host_add::ClusterResult result;
+  result.name = "shop";
+  result.status = InvalidArgument("wrong certificate");
+  result.change = host_add::ClusterChange::kRegister;
+  Session session(env_, options_, connection_.get());
+  session.Explain(host_add::RenderClusterResult(result, local::Hints(env_), session.OutView()));
+  EXPECT_THAT(output_.str(),
+              AllOf(HasSubstr("wrong certificate"), HasSubstr("shop is registered")));
 }
 
 TEST_F(AdminCertificateTest, ASingleHostKeepsItWhileItsFilesExist) {
