@@ -6,6 +6,8 @@
 
 #include "common/base/files.h"
 #include "common/base/log.h"
+#include "common/base/printed_commands.h"
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 #include "controller/fleet/authority.h"
 #include "controller/lifecycle/standby.h"
@@ -60,6 +62,22 @@ Status WriteBackupFile(const config::CommandLine& command) {
   return OkStatus();
 }
 
+std::string StartAdvice(const store::RestoreReport& report) {
+  std::string text =
+      "make sure that the old controller is permanently stopped, and start this one.\n";
+  for (const std::string& id : report.paused_campaigns) {
+    text += "Campaign " + id +
+            " is paused, because it may have been paused or aborted since the "
+            "backup. To continue it: " +
+            printed::Resume(id) + "\n";
+  }
+  if (!report.operators.empty()) {
+    text += "These operators have access, even if they were revoked since the backup: " +
+            Joined(report.operators, ", ") + ". To revoke one: drover operator revoke NAME\n";
+  }
+  return text + "Hosts that were revoked since the backup are enrolled again: drover host ls\n";
+}
+
 }  // namespace
 
 StatusOr<std::string> InitCommand(const config::CommandLine& command) {
@@ -105,20 +123,18 @@ StatusOr<std::string> BackupCommand(const config::CommandLine& command) {
 
 StatusOr<std::string> RestoreCommand(const config::CommandLine& command) {
   const config::Config& config = command.config;
-  const std::string start =
-      "make sure that the old controller is permanently stopped, and start this one.\nCampaigns in "
-      "the backup continue, even if they were paused or aborted since. Check drover rollout ls "
-      "before the agents reconnect.\n";
+  store::RestoreReport report;
   if (config.database) {
-    DROVER_RETURN_IF_ERROR(store::Restore(command.file, PostgresOptionsOf(*config.database)));
+    DROVER_RETURN_IF_ERROR(
+        store::Restore(command.file, PostgresOptionsOf(*config.database), &report));
     return "restored " + config.database->url + " from " + command.file +
-           FleetKeyAdvice(*config.database) + "Then " + start;
+           FleetKeyAdvice(*config.database) + "Then " + StartAdvice(report);
   }
   const std::string& directory = config.data_folder;
-  DROVER_RETURN_IF_ERROR(store::Restore(command.file, directory));
+  DROVER_RETURN_IF_ERROR(store::Restore(command.file, directory, &report));
   return "restored " + directory + " from " + command.file +
          "\nGive it to the user that runs drover-controller (chown -R drover: " + directory +
-         "), " + start;
+         "), " + StartAdvice(report);
 }
 
 }  // namespace drover::lifecycle

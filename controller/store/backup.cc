@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -15,6 +16,8 @@
 #include "SQLiteCpp/Backup.h"
 #include "common/base/files.h"
 #include "common/base/log.h"
+#include "controller/campaign/step.h"
+#include "controller/store/convert/convert_campaign.h"
 #include "controller/store/data_folder.h"
 #include "controller/store/database.h"
 #include "controller/store/postgres/copy_tables.h"
@@ -138,6 +141,43 @@ constexpr char kMarkRestored[] =
     "DELETE FROM counters WHERE name IN ('restored', 'moved');"
     "INSERT INTO counters VALUES ('restored', 1)";
 
+// They may have been paused or aborted since the backup.
+Status PauseCampaigns(Database& restored, RestoreReport* report) {
+  const campaign::Asked pause{campaign::Request::kPause, "drover-controller restore"};
+  std::map<std::string, std::string> states;
+  Statement open(restored, "SELECT state FROM campaigns WHERE ended_as IS NULL");
+  for (Use row(open); row.Next();) {
+    v1::CampaignState state;
+    DROVER_RETURN_IF_ERROR(row.Parse(0, &state));
+    DecodeErrors errors;
+    const campaign::Campaign before = FromProto(state, &errors);
+    DROVER_RETURN_IF_ERROR(errors.status());
+    if (!campaign::CanAsk(before, pause).ok()) continue;
+    state.Clear();
+    ToProto(campaign::Step(before, {SystemClock().Now(), pause}).next, &state);
+    states[before.id] = state.SerializeAsString();
+  }
+  Statement set(restored, "UPDATE campaigns SET state = ?2 WHERE id = ?1");
+  for (const auto& [id, state] : states) {
+    Use(set, id, Blob{state}).Run();
+    if (report != nullptr) report->paused_campaigns.push_back(id);
+  }
+  return OkStatus();
+}
+
+Status ReviewRestored(Database& restored, RestoreReport* report) {
+  // A backup of an early schema lacks these tables.
+  const auto tables = restored.Tables();
+  if (std::ranges::count(tables, "campaigns") > 0)
+    DROVER_RETURN_IF_ERROR(PauseCampaigns(restored, report));
+  if (report == nullptr || std::ranges::count(tables, "operators") == 0) return OkStatus();
+  Statement valid(restored,
+                  "SELECT name, role FROM operators WHERE revoked_at_ms = 0 ORDER BY name");
+  for (Use row(valid); row.Next();)
+    report->operators.push_back(row.Text(0) + " (" + row.Text(1) + ")");
+  return OkStatus();
+}
+
 // Takes the keys out of the copy, and marks it.
 void MakeData(SQLite::Database& copy) {
   copy.exec("PRAGMA secure_delete = ON; DROP TABLE side_files");
@@ -229,7 +269,7 @@ Status BackUp(const std::string& folder, const std::vector<std::string>& side_fi
   return made->GiveName(force);
 }
 
-Status Restore(const std::string& file, const std::string& folder) {
+Status Restore(const std::string& file, const std::string& folder, RestoreReport* report) {
   std::error_code error;
   if (fs::exists(folder, error) && !fs::is_empty(folder, error)) {
     return FailedPrecondition("the data directory " + folder +
@@ -246,6 +286,7 @@ Status Restore(const std::string& file, const std::string& folder) {
       Copy(from, to);
       MakeData(to);
       DROVER_RETURN_IF_ERROR(CheckWhole(to, made->path()));
+      DROVER_RETURN_IF_ERROR(ReviewRestored(*WrapSqlite(made->path(), std::move(to)), report));
     }
     return made->GiveName(false);
   });
@@ -269,7 +310,7 @@ Status BackUp(const PostgresOptions& source, const std::string& file, bool force
   return OkStatus();
 }
 
-Status Restore(const std::string& file, const PostgresOptions& target) {
+Status Restore(const std::string& file, const PostgresOptions& target, RestoreReport* report) {
   return Catching(file, [&]() -> Status {
     DROVER_ASSIGN_OR_RETURN(SQLite::Database opened, OpenBackup(file));
     const auto from = WrapSqlite(file, std::move(opened));
@@ -280,7 +321,7 @@ Status Restore(const std::string& file, const PostgresOptions& target) {
     return CreateFleetTables(target, ca, version, [&](Database& to) {
       CopyToPostgres(*from, to);
       to.Execute(kMarkRestored);
-      return OkStatus();
+      return ReviewRestored(to, report);
     });
   });
 }

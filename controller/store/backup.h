@@ -22,11 +22,17 @@ namespace drover::store {
 Status BackUp(const std::string& folder, const std::vector<std::string>& side_files,
               const std::string& file, bool force, bool move = false);
 
+// What may have changed since the backup was made.
+struct RestoreReport {
+  std::vector<std::string> paused_campaigns;  // by the restore
+  std::vector<std::string> operators;         // with a valid certificate, as "NAME (ROLE)"
+};
+
 // Makes the data folder `folder` from a backup; the next start on it commands the agents.
 // FAILED_PRECONDITION where `folder` is not empty, or `file` is no backup or one of a newer
 // drover-controller; DATA_LOSS where it is damaged. The database gets its name last: a folder that
 // a crash left half made is refused by OpenStore.
-Status Restore(const std::string& file, const std::string& folder);
+Status Restore(const std::string& file, const std::string& folder, RestoreReport* report = nullptr);
 
 // The same file from PostgreSQL, of one point in time, with the side files ca.key and ca.pem. Notes
 // the backup in the database.
@@ -35,7 +41,8 @@ Status BackUp(const PostgresOptions& source, const std::string& file, bool force
 
 // Fills an empty PostgreSQL database in one transaction, and creates the fleet key if its file is
 // missing. The schema stays that of the backup until a controller starts.
-Status Restore(const std::string& file, const PostgresOptions& target);
+Status Restore(const std::string& file, const PostgresOptions& target,
+               RestoreReport* report = nullptr);
 
 }  // namespace drover::store
 

@@ -70,6 +70,30 @@ TEST_F(BackupTest, EverythingIsThereElsewhereAndItIsToCommand) {
   EXPECT_EQ(*ReadFile(elsewhere_ + "/ca.pem"), "the certificate");
 }
 
+TEST_F(BackupTest, ARestorePausesOpenCampaignsAndListsValidOperators) {
+  using enum campaign::Phase;
+  for (const campaign::Phase phase : {kWave, kStopped, kDone}) {
+    campaign::Campaign one;
+    one.id = campaign::Name(phase);
+    one.phase = phase;
+    one.waves.resize(1);
+    one.clusters = {{.name = "logs", .standing = campaign::Standing::kPlanning}};
+    ASSERT_TRUE(store_->CommitCampaign(&one, Time(), {}, nullptr).ok());
+  }
+  ASSERT_TRUE(store_->PutOperator({"alice", "admin", "1", {}, {}, "root"}).ok());
+  ASSERT_TRUE(store_->PutOperator({"bob", "viewer", "2", {}, {}, "root", Time(Millis(5))}).ok());
+  ASSERT_TRUE(BackUpTo(file_).ok());
+  RestoreReport report;
+  ASSERT_EQ(Restore(file_, elsewhere_, &report), OkStatus());
+  EXPECT_THAT(report.paused_campaigns, ::testing::ElementsAre("WAVE"));
+  EXPECT_THAT(report.operators, ::testing::ElementsAre("alice (admin)"));
+  const auto restored = OpenStore(elsewhere_).value();
+  const campaign::Campaign paused = restored->LoadCampaign("WAVE").value();
+  EXPECT_EQ(paused.phase, kPaused);
+  EXPECT_EQ(paused.clusters[0].standing, campaign::Standing::kWaiting);
+  EXPECT_EQ(restored->LoadCampaign("STOPPED")->phase, kStopped);
+}
+
 TEST_F(BackupTest, OnlyItsOwnerMayReadIt) {
   ASSERT_TRUE(BackUpTo(file_).ok());
   ASSERT_TRUE(Restore(file_, elsewhere_).ok());
