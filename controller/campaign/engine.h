@@ -52,6 +52,9 @@ void ReadRollouts(Engine& e);
 bool Soaks(Engine& e);
 // Discards the sample in progress. The time until the next one does not count.
 void InterruptSoak(Campaign& campaign);
+// Whether no cluster may begin until the clusters of earlier waves have been seen healthy. Takes a
+// sample if one is due.
+bool ChecksEarlierWaves(Engine& e);
 void OnClusterSeen(Engine& e, const ClusterSeen& seen);
 void OnChecked(Engine& e, const Checked& checked);
 

@@ -69,7 +69,8 @@ Time DueAt(const ClusterState& cluster) {
 // The campaign has not yet released its rollout.
 bool IsHeld(const ClusterState& cluster) { return cluster.held || cluster.pending; }
 
-void Launch(Engine& e) {
+// False if a cluster could begin, but earlier waves are being checked.
+bool Launch(Engine& e) {
   Campaign& c = e.c();
   const int most = std::max(c.limits.clusters, 1);
   Load load = LoadOf(c);
@@ -79,10 +80,12 @@ void Launch(Engine& e) {
     if ((cluster.standing != Standing::kWaiting && !again) || IsHeld(cluster)) continue;
     if (!HasItsTurn(c, cluster) || !HostsFit(c.limits, load, cluster)) continue;
     if (AwaitsOthers(c, cluster) || !PartnerAllows(e, cluster)) continue;
+    if (!cluster.open && cluster.wave > 0 && ChecksEarlierWaves(e)) return false;
     Begin(e, i);
     ++load.clusters;
     load.hosts += cluster.hosts;
   }
+  return true;
 }
 
 // Empty: within the budget.
@@ -206,7 +209,7 @@ bool Move(Engine& e) {
   if (StopsAtBudget(e) || Asks(e)) return false;
   // A cluster that is blocked by its partner may have kept others waiting.
   const int blocked = Count(c, Standing::kBlocked);
-  Launch(e);
+  if (!Launch(e)) return false;
   if (Count(c, Standing::kBlocked) > blocked) return true;
   if (IsUnfinished(c)) {
     Continue(e);

@@ -1,5 +1,6 @@
 // The soak of a wave. A sample asks each changed cluster and the check URL once. Only the time
 // between two samples counts, and the soak passes on a healthy sample taken after its deadline.
+// Outside a soak, a sample asks the changed clusters of earlier waves before another one begins.
 #include <algorithm>
 
 #include "controller/campaign/engine.h"
@@ -15,6 +16,14 @@ constexpr int kMaxMisses = 3;
 
 bool IsSampled(const Campaign& c, const ClusterState& cluster) {
   return cluster.wave == c.wave && WasChanged(cluster);
+}
+
+bool IsOfEarlierWave(const Campaign& c, const ClusterState& cluster) {
+  return cluster.wave < c.wave && WasChanged(cluster);
+}
+
+bool HasEarlierWave(const Campaign& c) {
+  return std::ranges::any_of(c.clusters, [&c](const auto& one) { return IsOfEarlierWave(c, one); });
 }
 
 std::string CheckUrl(const Campaign& c) {
@@ -67,7 +76,50 @@ void ReportMiss(Engine& e, const std::string& what) {
   e.Enter(Phase::kSoaking, "the latest sample failed: " + what);
 }
 
+// The first miss ends the sample.
+void OnEarlierSeen(Engine& e, ClusterState& cluster, const std::string& wrong) {
+  Campaign& c = e.c();
+  if (wrong.empty()) {
+    if (--c.unanswered > 0) return;
+    e.Enter(Phase::kWave);
+    c.next_look.reset();
+    c.sampled_at = e.now();
+    return;
+  }
+  InterruptSoak(c);
+  if (cluster.misses < kMaxMisses) {
+    e.Enter(Phase::kWave, "waiting for " + cluster.name + " of an earlier wave: " + wrong);
+    c.next_look = e.now() + kSampleInterval;
+    return;
+  }
+  cluster.touched = true;
+  e.Put(cluster, Standing::kFailed, "after its wave: " + wrong);
+  if (!HasEarlierWave(c))
+    Stop(e, cluster.name + " has failed after its wave, so the change is untested");
+}
+
 }  // namespace
+
+bool ChecksEarlierWaves(Engine& e) {
+  Campaign& c = e.c();
+  if (c.phase != Phase::kWave) e.Enter(Phase::kWave);
+  if (c.unanswered > 0 || (c.next_look && e.now() < *c.next_look)) return true;
+  // While the wave is at work, its own restarts can affect those clusters.
+  if (!c.next_look && LoadOf(c).clusters > 0) return false;
+  if (!HasEarlierWave(c) || (c.sampled_at && e.now() < *c.sampled_at + kSampleInterval)) {
+    c.next_look.reset();
+    return false;
+  }
+  ++c.sample;
+  for (size_t i = 0; i < c.clusters.size(); ++i) {
+    const ClusterState& cluster = c.clusters[i];
+    if (!IsOfEarlierWave(c, cluster)) continue;
+    ++c.unanswered;
+    // Its owner may have restarted a node since.
+    e.Do(LookAtCluster{i, cluster.name, cluster.plan, Millis(0), c.sample});
+  }
+  return true;
+}
 
 void InterruptSoak(Campaign& campaign) {
   campaign.unanswered = 0;
@@ -81,7 +133,10 @@ bool Soaks(Engine& e) {
   if (wave.soak <= Millis(0) || wave.soak_passed) return false;
   if (std::ranges::none_of(c.clusters, [&c](const auto& one) { return IsSampled(c, one); }))
     return false;
-  if (c.phase != Phase::kSoaking) e.Enter(Phase::kSoaking);
+  if (c.phase != Phase::kSoaking) {
+    InterruptSoak(c);
+    e.Enter(Phase::kSoaking);
+  }
   if (c.unanswered == 0 && e.now() >= c.next_look.value_or(e.now())) TakeSample(e);
   return true;
 }
@@ -91,6 +146,7 @@ void OnClusterSeen(Engine& e, const ClusterSeen& seen) {
   if (c.unanswered == 0 || seen.sample != c.sample || seen.cluster >= c.clusters.size()) return;
   ClusterState& cluster = c.clusters[seen.cluster];
   cluster.misses = seen.wrong.empty() ? 0 : cluster.misses + 1;
+  if (c.phase != Phase::kSoaking) return OnEarlierSeen(e, cluster, seen.wrong);
   if (cluster.misses >= kMaxMisses) {
     cluster.touched = true;
     e.Put(cluster, Standing::kFailed, "during the soak: " + seen.wrong);

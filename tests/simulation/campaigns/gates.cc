@@ -73,6 +73,7 @@ void GateChecker::OnSample(size_t site) {
   samples = {samples.count + 1, SoakClock(),
              cluster.HasManager() && cluster.Health().status != "red" &&
                  cluster.Nodes().size() == cluster.NodeCount()};
+  if (samples.healthy) clusters_[site].healthy_in_wave = wave_;
 }
 
 void GateChecker::OnCheck(bool passed) { checks_ = {checks_.count + 1, SoakClock(), passed}; }
@@ -93,6 +94,7 @@ void GateChecker::OnCampaign(const campaign::Campaign& campaign) {
   SoakClock();
   for (size_t i = 0; i < clusters_.size(); ++i) {
     ClusterFacts& cluster = clusters_[i];
+    if (cluster.shown != campaign::Standing::kDone) cluster.healthy_in_wave = wave_;
     cluster.shown = campaign.clusters[i].standing;
     if (campaign.wave == wave_ || scenario_.sites[i].wave != wave_) continue;
     // A cluster that is reported as failed counts against the budget instead.
@@ -130,6 +132,10 @@ void GateChecker::CheckStart(size_t site, Millis expected) {
   for (size_t i = 0; i < clusters_.size(); ++i) {
     const SiteSetup& other = scenario_.sites[i];
     has_canary |= other.wave < setup.wave && clusters_[i].changed_at.has_value();
+    if (other.wave < setup.wave && clusters_[i].changed_at &&
+        clusters_[i].shown == campaign::Standing::kDone &&
+        clusters_[i].healthy_in_wave < setup.wave)
+      judge_.Violated(starts + "without a healthy sample of " + sites_[i]->name());
     if (i == site || setup.pair.empty() || other.pair != setup.pair) continue;
     if (clusters_[i].rollout.open || sites_[i]->jobs > 0)
       judge_.Violated(starts + "while its partner is busy");

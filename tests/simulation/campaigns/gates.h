@@ -61,6 +61,7 @@ class GateChecker {
     RolloutFacts rollout;
     std::optional<Millis> changed_at;  // when the campaign last completed a rollout
     Samples samples;
+    int healthy_in_wave = -1;  // the latest in which the campaign had reason to think so
     bool skipped = false, downtime_approved = false;
     campaign::Standing shown = campaign::Standing::kWaiting;
   };

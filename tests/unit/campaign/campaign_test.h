@@ -33,6 +33,17 @@ class CampaignTest : public ::testing::Test {
     c_ = std::move(t.next);
     actions_ = std::move(t.actions);
     records_ = std::move(t.records);
+    if (c_.phase == Phase::kWave && earlier_waves_answer_) AnswerForEarlierWaves();
+  }
+  void AnswerForEarlierWaves() {
+    for (const Action& action : std::vector(actions_)) {
+      const auto* look = std::get_if<LookAtCluster>(&action);
+      if (look == nullptr) continue;
+      Transition t = Step(c_, {now_, ClusterSeen{look->cluster, look->sample, ""}});
+      c_ = std::move(t.next);
+      actions_.insert(actions_.end(), t.actions.begin(), t.actions.end());
+      records_.insert(records_.end(), t.records.begin(), t.records.end());
+    }
   }
   void Start() { Give(Asked{Request::kStart, "alice"}); }
 
@@ -106,6 +117,7 @@ class CampaignTest : public ::testing::Test {
   std::vector<Action> actions_;
   std::vector<rollout::Record> records_;
   uint64_t sequence_ = 0;
+  bool earlier_waves_answer_ = true;  // at once, and are healthy
 };
 
 }  // namespace drover::campaign
