@@ -1,7 +1,11 @@
 // What planning and the rollouts bring back.
 #include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
 
 #include "controller/campaign/engine.h"
+#include "controller/model/version.h"
 
 namespace drover::campaign {
 namespace {
@@ -196,6 +200,20 @@ void OnGoesOn(Engine& e, ClusterState& cluster, const RolloutView& view) {
     LeaveOpen(e, cluster, "the campaign was aborted, and its rollout stays paused partway");
 }
 
+// By series. What a cluster was changed to counts before what one has only found.
+std::map<std::string, std::string> ReleasesBefore(const Campaign& c, int wave) {
+  std::map<std::string, std::pair<bool, std::optional<rollout::Version>>> best;
+  std::map<std::string, std::string> releases;
+  for (const ClusterState& one : c.clusters) {
+    if (one.wave >= wave || one.standing != Standing::kDone) continue;
+    const std::pair rank(WasChanged(one), rollout::ParseVersion(one.lookup.release));
+    if (!rank.second || rank <= best[one.lookup.series]) continue;
+    best[one.lookup.series] = rank;
+    releases[one.lookup.series] = one.lookup.release;
+  }
+  return releases;
+}
+
 }  // namespace
 
 bool IsAwaited(const ClusterState& cluster) {
@@ -211,6 +229,7 @@ void Plan(Engine& e, size_t cluster) {
   e.Put(state, Standing::kPlanning, state.wait == Wait::kNone ? "" : state.reason, state.wait);
   rollout::PlanRequest request = e.c().wanted;
   request.cluster = state.name;
+  request.earlier_releases = ReleasesBefore(e.c(), state.wave);
   request.accept_downtime = AcceptsDowntime(e.c(), state);
   PlanCluster action{cluster, state.attempt, std::move(request)};
   if (!state.up_to_date || state.wait == Wait::kPartner) action.partners = PartnersOf(e.c(), state);

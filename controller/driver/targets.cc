@@ -191,7 +191,7 @@ class TargetLookup {
 
   // Waiting for a release is no fault, so it does not count as held back. The owner has chosen the
   // images that are only on the hosts.
-  rollout::ReleaseChoice ChooseOldEnough(std::vector<rollout::Version> candidates,
+  rollout::ReleaseChoice ChooseOldEnough(std::vector<rollout::Version>& candidates,
                                          const std::string& pattern, const fleet::ImageTags& tags) {
     rollout::ReleaseChoice choice =
         rollout::ChooseRelease(candidates, running_, request_, spec_, world_);
@@ -234,7 +234,7 @@ class TargetLookup {
                                    : "on the hosts (no registry: " + tags.no_registry + ")";
     const std::string searched = parts.tag == rollout::kVersionMark ? parts.repository : pattern;
     auto available = rollout::VersionsInTags(tags.tags, parts.tag);
-    const auto candidates = rollout::VersionsInRange(available, range, running_.Tag());
+    auto candidates = rollout::VersionsInRange(available, range, running_.Tag());
     const std::string major = std::to_string(running_.opensearch.major);
     if (running_.maybe_vendor && !available.empty() &&
         rollout::VersionsInRange(available, major, running_.Tag()).empty()) {
@@ -251,7 +251,11 @@ class TargetLookup {
       running_.missing_images =
           FindMissingImages(agents_, spec_, running_.opensearch, available, *cache_);
     const rollout::Rejections rejected = KeepRejectionsIn(range);
+    request_.lookup.series = rollout::SeriesOf(range, running_, spec_);
+    rollout::RemoveUntested(&candidates, &request_);
     const rollout::ReleaseChoice choice = ChooseOldEnough(candidates, pattern, tags);
+    if (!candidates.empty())
+      request_.lookup.release = choice.version.value_or(candidates.back()).ToString();
     request_.target_notes.push_back("--to " + range + ": " +
                                     (choice.version
                                          ? choice.version->ToString() + " is the newest allowed"

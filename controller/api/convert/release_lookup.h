@@ -8,7 +8,7 @@ namespace drover::api {
 
 template <typename Message>
 void SetLookup(const rollout::ReleaseLookup& lookup, Message* message) {
-  if (lookup == rollout::ReleaseLookup()) return;
+  if (lookup == rollout::ReleaseLookup{.series = lookup.series, .release = lookup.release}) return;
   auto* const out = message->mutable_lookup();
   out->set_incomplete(lookup.incomplete);
   out->set_held_back(lookup.held_back);

@@ -212,6 +212,8 @@ struct PlanRequest {
   ReleaseLookup lookup = {};
   // In a campaign: release → a selected cluster on which it has failed or was rolled back.
   std::map<std::string, std::string> rejected_elsewhere = {};
+  // In a campaign: series → the release that earlier waves got. A range chooses no newer one.
+  std::map<std::string, std::string> earlier_releases = {};
   // A companion's image with the nodes' version, which does not exist → the one that it gets.
   std::map<std::string, std::string> companion_images = {};
   bool repair = false;  // its nodes are down before it begins (repair/)

@@ -68,9 +68,10 @@ DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, 
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
               leave_failed, unattended, resolved, target_notes, lookup, rejected_elsewhere,
-              companion_images, repair, min_healthy_time, companions_only, backup_only, restored,
-              takeover, min_release_age, discard_writes, campaign)
-DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
+              earlier_releases, companion_images, repair, min_healthy_time, companions_only,
+              backup_only, restored, takeover, min_release_age, discard_writes, campaign)
+DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes, series,
+              release)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::ShardMark, operations, term, history)

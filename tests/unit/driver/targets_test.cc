@@ -314,10 +314,27 @@ TEST_F(TargetsTest, AfterAFailureARangeTakesOnlyNewerReleases) {
   EXPECT_THAT(result_.lookup.reason, HasSubstr("the upgrade to 2.19.10 failed"));
   hosts_.registry->tags.emplace_back("2.19.11");
   EXPECT_EQ(To("patch"), "2.19.11");
-  EXPECT_EQ(result_.lookup, rollout::ReleaseLookup{.supersedes = "to-2.19.10"});
+  EXPECT_EQ(
+      result_.lookup,
+      (rollout::ReleaseLookup{.supersedes = "to-2.19.10", .series = "2.19", .release = "2.19.11"}));
   history_.front().members[1].node.NewImageSeen();
   To("patch");
   EXPECT_EQ(result_.lookup.supersedes, "") << "a node still runs the failed release";
+}
+
+TEST_F(TargetsTest, ACampaignKeepsTheReleaseOfItsEarlierWaves) {
+  Run("2.19.1", "r/opensearch:2.19.1");
+  for (const char* range : {"patch", "2", "latest"}) {
+    request_.earlier_releases.clear();
+    const std::string first = To(range);
+    request_.earlier_releases = {{result_.lookup.series, result_.lookup.release}};
+    hosts_.registry->tags.push_back(first + "1");
+    EXPECT_EQ(To(range), first);
+    EXPECT_EQ(result_.lookup.held_back, "");
+    hosts_.registry->tags.pop_back();
+  }
+  request_.earlier_releases = {{"2.17", "2.17.1"}};
+  EXPECT_EQ(To("patch"), "2.19.10") << "another series";
 }
 
 TEST_F(TargetsTest, AFailureOnAnotherSelectedClusterCounts) {

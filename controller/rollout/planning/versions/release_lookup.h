@@ -12,6 +12,8 @@ struct ReleaseLookup {
   std::string reason = {};      // why it is held back
   bool rejected = false;        // because an upgrade has failed or was rolled back
   std::string supersedes = {};  // a paused rollout that has returned from an older release
+  std::string series = {};      // equal for clusters to which the range means the same
+  std::string release = {};     // the one that was chosen, or else the newest of the series
   bool operator==(const ReleaseLookup&) const = default;
 };
 

@@ -183,6 +183,25 @@ std::vector<Version> VersionsInRange(std::vector<Version> versions, const std::s
   return versions;
 }
 
+std::string SeriesOf(const std::string& range, const RunningRelease& running,
+                     const ClusterSpec& spec) {
+  const Version tag = running.Tag();
+  const std::string product = running.vendor ? ParseImage(running.image).repository + " " : "";
+  if (range == "patch")
+    return product + std::to_string(tag.major) + "." + std::to_string(tag.minor);
+  return product + (spec.stay.empty() ? range : spec.stay);
+}
+
+// The next campaign takes the newer release, so it does not count as held back.
+void RemoveUntested(std::vector<Version>* candidates, PlanRequest* request) {
+  const auto earlier = request->earlier_releases.find(request->lookup.series);
+  if (earlier == request->earlier_releases.end()) return;
+  const std::optional<Version> tested = ParseVersion(earlier->second);
+  if (tested && std::erase_if(*candidates, [&](const Version& one) { return one > *tested; }) > 0)
+    request->target_notes.push_back("the campaign keeps " + earlier->second +
+                                    ", which its earlier waves got");
+}
+
 ReleaseChoice ChooseRelease(const std::vector<Version>& candidates, const RunningRelease& running,
                             const PlanRequest& request, const ClusterSpec& spec,
                             const World& world) {

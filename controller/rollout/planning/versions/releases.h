@@ -76,6 +76,13 @@ std::string WithNewestRevision(const std::string& image, const std::vector<std::
 std::vector<Version> VersionsInRange(std::vector<Version> versions, const std::string& range,
                                      const Version& running);
 
+// For ReleaseLookup::series.
+std::string SeriesOf(const std::string& range, const RunningRelease& running,
+                     const ClusterSpec& spec);
+// Removes those of the ascending `candidates` that are newer than what the earlier waves of a
+// campaign got in the request's series, and notes that in the request.
+void RemoveUntested(std::vector<Version>* candidates, PlanRequest* request);
+
 struct ReleaseChoice {
   std::optional<Version> version;  // nothing: no newer candidate is allowed
   std::string held_back;           // why the newest candidate is not chosen; may be empty
