@@ -19,6 +19,7 @@ void Fill(const rollout::Kept& kept, pb::Kept* out) {
   out->set_image_id(kept.image_id);
   out->set_in_file(kept.in_file);
   out->set_data_was_replaced(kept.data_was_replaced);
+  out->set_version(kept.version);
 }
 
 // One overload for each verb: a new one in the variant does not compile without its own.
@@ -65,6 +66,7 @@ void Fill(const rollout::UpService& verb, pb::Verb* out) {
   out->mutable_up_service()->set_or_former(verb.or_former);
   out->mutable_up_service()->set_backup(verb.backup);
   out->mutable_up_service()->set_closed(verb.closed);
+  out->mutable_up_service()->set_without_jobs(verb.without_jobs);
 }
 void Fill(const rollout::RunHook& verb, pb::Verb* out) {
   static_assert(static_cast<int>(rollout::HookPart::kAction) + 1 == pb::HOOK_PART_ACTION);

@@ -47,6 +47,7 @@ struct Kept {
   std::string image, image_id;     // the image that will be started; empty: any
   bool in_file = false;            // the project's files must name `image`
   bool data_was_replaced = false;  // see drover.agent.v1.Kept
+  std::string version = {};        // likewise
   bool operator==(const Kept&) const = default;
 };
 // Nothing is stopped where `kept` would not be kept.
@@ -72,7 +73,7 @@ struct UpService {
   std::string former = {};
   // The start fails if a container of another image has run since the backup of this name.
   std::string backup = {};
-  bool closed = false;  // see drover.agent.v1.UpService
+  bool closed = false, without_jobs = false;  // see drover.agent.v1.UpService
   bool operator==(const UpService&) const = default;
 };
 // In the order of drover.agent.v1.CopyPurpose. The numbers are stored.

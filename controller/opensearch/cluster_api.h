@@ -236,6 +236,14 @@ class ClusterApi {
   virtual StatusOr<std::vector<std::string>> AttachIsmPolicies(const IsmAssignments& /*wanted*/) {
     return std::vector<std::string>();
   }
+  // Those that would delete their index without any more time passing.
+  virtual StatusOr<IsmAssignments> FindDueDeletions(const IsmAssignments& /*assignments*/) {
+    return IsmAssignments();
+  }
+  // Removes such policies from all indexes but the `spared` ones. Returns them.
+  virtual StatusOr<IsmAssignments> RemoveDueDeletions(const std::vector<std::string>& /*spared*/) {
+    return IsmAssignments();
+  }
   // Has the cluster authorize the restore and read the snapshot's metadata for it, and restores
   // nothing.
   virtual Status ValidateRestore(const rollout::RestorePlan& /*plan*/) {

@@ -275,6 +275,8 @@ struct Undo {
   bool keeps_writes = false;  // it copies the writes since the backup
   bool has_writes = false;    // then: there were some when the plan was made, or may have been
   bool attempt_has_served = false;  // clients may have written since an earlier attempt
+  // If the backup has ISM's index: those that the cluster had when the plan was made.
+  std::vector<std::string> present_indexes = {};
   bool operator==(const Undo&) const = default;
 };
 

@@ -81,7 +81,8 @@ DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created
               marks, marks_at_stop)
 DROVER_STORED(rollout::Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations,
               copies, restore, basis, start_uuid, expected, reverts, nothing_pending, first_attempt,
-              documents_of_first_attempt, keeps_writes, has_writes, attempt_has_served)
+              documents_of_first_attempt, keeps_writes, has_writes, attempt_has_served,
+              present_indexes)
 DROVER_STORED(rollout::HopNeed, kind, text, names)
 DROVER_STORED(rollout::Hop, from, to, needs)
 DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings,
@@ -135,9 +136,10 @@ DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shard
 DROVER_STORED(rollout::PullImage, service, image, local, retain_as, restore)
 DROVER_STORED(rollout::SetImage, service, image, expect, along, or_leave)
 DROVER_STORED(rollout::RestoreFile, operation_id)
-DROVER_STORED(rollout::Kept, paths, image, image_id, in_file, data_was_replaced)
+DROVER_STORED(rollout::Kept, paths, image, image_id, in_file, data_was_replaced, version)
 DROVER_STORED(rollout::StopService, service, timeout, process, kept, by_engine)
-DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former, backup, closed)
+DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former, backup, closed,
+              without_jobs)
 DROVER_STORED(rollout::CopyVolume, service, path, name, or_configured, purpose)
 DROVER_STORED(rollout::ReleaseBackup, service, name)
 DROVER_STORED(rollout::RestoreVolume, service, path, name, aside)
