@@ -242,9 +242,10 @@ class ClosedShardCopier {
 
   // Of the live documents that match. Only an explicit "not found" deletes one.
   Status DeleteAbsent(const json& query) {
-    opensearch::PageReader reader(
-        live_, order_.index.name, SearchOptions(),
-        {{"size", LargestPage(order_.index.settings)}, {"_source", false}, {"query", query}});
+    opensearch::PageReader reader(live_, order_.index.name, SearchOptions(),
+                                  {{"size", opensearch::LargestPage(order_.index.settings)},
+                                   {"_source", false},
+                                   {"query", query}});
     for (;;) {
       DROVER_RETURN_IF_ERROR(order_.go_on(Millis(0)));
       DROVER_ASSIGN_OR_RETURN(const Documents page, reader.NextDocuments());

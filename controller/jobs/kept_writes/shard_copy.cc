@@ -107,7 +107,7 @@ class ShardCopier {
     for (const StoredDocument& one : page) ids.push_back(one.id);
     opensearch::PageReader reader(*live_, order_.index.stream,
                                   opensearch::WithoutPipeline(order_.target.settings),
-                                  {{"size", LargestPage(order_.target.settings)},
+                                  {{"size", opensearch::LargestPage(order_.target.settings)},
                                    {"_source", false},
                                    {"query", {{"ids", {{"values", ids}}}}}});
     for (;;) {

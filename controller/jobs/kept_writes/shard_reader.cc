@@ -11,16 +11,10 @@ namespace {
 
 using opensearch::Documents;
 
-constexpr uint64_t kFirstWindow = 32, kLargestWindow = 4'000;
+constexpr uint64_t kFirstWindow = 32;
 constexpr size_t kWindowBytes = size_t{4} << 20;
 
 }  // namespace
-
-uint64_t LargestPage(const nlohmann::json& settings) {
-  const uint64_t limit =
-      opensearch::Unsigned(opensearch::At(settings, {"index.max_result_window"}));
-  return limit == 0 ? kLargestWindow : std::min(limit, kLargestWindow);
-}
 
 nlohmann::json OperationsBetween(uint64_t from, uint64_t to) {
   return {{"range", {{"_seq_no", {{"gte", from}, {"lt", to}}}}}};
@@ -30,7 +24,7 @@ ShardReader::ShardReader(NodeAccess node, ShardRange range, bool with_source)
     : node_(std::move(node)),
       range_(std::move(range)),
       with_source_(with_source),
-      largest_(LargestPage(range_.settings)),
+      largest_(opensearch::LargestPage(range_.settings)),
       window_(with_source ? std::min(kFirstWindow, largest_) : largest_) {}
 
 StatusOr<Documents> ShardReader::ReadWindow(uint64_t to, bool with_source) {

@@ -24,9 +24,6 @@ struct ShardRange {
   uint64_t from = 0, to = 0;  // the second is not in it
 };
 
-// How many hits to ask for at once, from an index with these flat settings.
-uint64_t LargestPage(const nlohmann::json& settings);
-
 // A query for such a range.
 nlohmann::json OperationsBetween(uint64_t from, uint64_t to);
 

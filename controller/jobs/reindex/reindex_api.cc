@@ -9,6 +9,7 @@
 #include "controller/jobs/reindex/reindex_fit.h"
 #include "controller/jobs/reindex/reindex_proof.h"
 #include "controller/opensearch/cluster_api.h"
+#include "controller/opensearch/documents/documents.h"
 #include "controller/opensearch/parse/json_access.h"
 
 namespace drover::opensearch {
@@ -314,13 +315,11 @@ class RestReindexApi final : public ReindexApi {
     subject.copy = TemporaryIndex(index);
     subject.fields = SearchedFields(MappingOf(At(state, {"metadata", "indices", index.c_str()})));
     subject.documents = 2 * Unsigned(At(count, {"count"}));
-    subject.page = PageSize(settings);
-    if (!At(settings, {"index.search.default_pipeline"}).is_null()) {
-      subject.options += "search_pipeline=_none&";
-    }
+    subject.page = LargestPage(settings, kReindexPage);
+    subject.options = WithoutPipeline(settings);
     // Replicas of segments may lag behind a refresh.
     if (Text(At(settings, {"index.replication.type"})) == "SEGMENT") {
-      subject.options += "preference=_primary&";
+      subject.options += subject.options.empty() ? "preference=_primary" : "&preference=_primary";
     }
     proof_ = std::make_unique<ContentCheck>(
         subject, [this](const std::string& method, const std::string& path,

@@ -4,6 +4,7 @@
 
 #include "controller/jobs/reindex/reindex_fit.h"
 #include "controller/model/version_id.h"
+#include "controller/opensearch/documents/documents.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/snapshots/ism.h"
 
@@ -104,24 +105,16 @@ json CloneBody(const rollout::IndexSettings& settings) {
 json SettingsBody(const rollout::IndexSettings& settings) { return SettingsJson(settings, true); }
 
 json CopyBody(const std::string& index, const json& settings) {
-  json source = {{"index", index}, {"size", PageSize(settings)}};
+  json source = {{"index", index}, {"size", LargestPage(settings, kReindexPage)}};
   // What a search pipeline leaves out would be missing in the copy. Older versions know neither the
   // setting nor the word.
-  if (!At(settings, {"index.search.default_pipeline"}).is_null()) {
-    source["search_pipeline"] = "_none";
-  }
+  if (!WithoutPipeline(settings).empty()) source["search_pipeline"] = "_none";
   // A document that is there already, of the same version, is written once more.
   return {{"source", source},
           {"dest",
            {{"index", rollout::TemporaryIndex(index)},
             {"version_type", "external_gte"},
             {"pipeline", "_none"}}}};
-}
-
-uint64_t PageSize(const json& settings) {
-  constexpr uint64_t kPage = 1'000;
-  const uint64_t window = Unsigned(At(settings, {"index.max_result_window"}));
-  return window == 0 ? kPage : std::min(kPage, window);
 }
 
 json MetaWithoutRecord(const json& mapping) {

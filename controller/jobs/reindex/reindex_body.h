@@ -22,10 +22,11 @@ nlohmann::json TemporaryBody(const nlohmann::json& source, const rollout::Reinde
 nlohmann::json CloneBody(const rollout::IndexSettings& settings);
 nlohmann::json SettingsBody(const rollout::IndexSettings& settings);
 
+// The default of _reindex, which holds a whole page in the heap.
+inline constexpr uint64_t kReindexPage = 1'000;
+
 // The body of the _reindex to the temporary index; `settings` are the index's, flat.
 nlohmann::json CopyBody(const std::string& index, const nlohmann::json& settings);
-// Documents that may be read at once of an index with these settings.
-uint64_t PageSize(const nlohmann::json& settings);
 
 // What a mapping's _meta was before the record was added; an empty object where there was none.
 nlohmann::json MetaWithoutRecord(const nlohmann::json& mapping);

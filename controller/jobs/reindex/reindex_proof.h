@@ -45,7 +45,7 @@ class ContentCheck {
     std::vector<SearchedField> fields;
     uint64_t documents = 0;  // of both together
     uint64_t page = 1'000;
-    std::string options;  // of each search: "name=value&"
+    std::string options;  // of each search: as for PageReader
   };
 
   ContentCheck(Subject subject, SendSearch ask);

@@ -121,4 +121,9 @@ std::string WithoutPipeline(const json& settings) {
   return settings.contains("index.search.default_pipeline") ? "search_pipeline=_none" : "";
 }
 
+uint64_t LargestPage(const json& settings, uint64_t most) {
+  const uint64_t limit = Unsigned(At(settings, {"index.max_result_window"}));
+  return limit == 0 ? most : std::min(limit, most);
+}
+
 }  // namespace drover::opensearch

@@ -37,6 +37,9 @@ StatusOr<std::vector<std::optional<StoredDocument>>> GetDocuments(
 // may change hits, or reject any other search than the application's. Empty if it has none.
 std::string WithoutPipeline(const nlohmann::json& settings);
 
+// How many hits to ask for at once, from an index with these flat settings.
+uint64_t LargestPage(const nlohmann::json& settings, uint64_t most = 4'000);
+
 // Replaces each _source of an answer with its position in `sources`. A parser would change numbers,
 // escapes and the order of fields.
 std::string CutOutSources(const std::string& answer, std::vector<std::string>* sources);
