@@ -68,6 +68,7 @@ struct VolumeDetail {
 struct ContainerNetwork {
   std::string name;
   std::string address;  // IPv4; empty while it does not run
+  std::vector<std::string> aliases = {};
 };
 
 struct ContainerLimit {

@@ -121,7 +121,7 @@ void AddSurroundings(const json& object, ContainerDetail* result) {
   }
   for (const auto& [name, network] :
        Object(Object(object, "NetworkSettings"), "Networks").items()) {
-    result->networks.push_back({name, Text(network, "IPAddress")});
+    result->networks.push_back({name, Text(network, "IPAddress"), Texts(network, "Aliases")});
   }
 }
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace drover::health {
 
@@ -49,6 +50,7 @@ struct DashboardsRun {
   std::optional<int> last_exit_code = std::nullopt;
   bool files_edited = false;
   std::string version = {};
+  std::vector<std::string> hosts = {};
 
   [[nodiscard]] bool IsReady() const { return status_code > 0 && status_code < 500 && !red; }
   bool operator==(const DashboardsRun&) const = default;

@@ -208,6 +208,7 @@ rollout::ContainerView ToView(const pb::Container& container, Millis clock_offse
   for (const pb::Process& process : container.processes())
     view.processes.push_back({process.pid(), process.parent(), process.program()});
   view.addresses.assign(container.addresses().begin(), container.addresses().end());
+  view.aliases.assign(container.aliases().begin(), container.aliases().end());
   return view;
 }
 

@@ -131,7 +131,8 @@ health::DashboardsRun ToDashboardsRun(const agent::v1::DashboardsRun& run) {
                             .migrating = run.migrating(),
                             .awaited_index = run.awaited_index(),
                             .files_edited = run.files_edited(),
-                            .version = run.version()};
+                            .version = run.version(),
+                            .hosts = {run.hosts().begin(), run.hosts().end()}};
   if (run.has_status_code()) out.status_code = static_cast<int>(run.status_code());
   if (run.has_last_exit_code()) out.last_exit_code = run.last_exit_code();
   return out;

@@ -284,7 +284,7 @@ struct ContainerView {
     std::string program;  // its name alone: arguments can hold secrets
   };
   std::vector<Process> processes;
-  std::vector<std::string> addresses = {};  // in its networks
+  std::vector<std::string> addresses = {}, aliases = {};  // in its networks
   bool host_network = false;
   std::optional<health::NodeRun> run = std::nullopt;               // if it looks like a node
   std::string health_output = {};                                  // of a health check that fails

@@ -62,6 +62,28 @@ std::map<std::string, uint64_t> CountAfterRefresh(RestClient& client) {
   return documents;
 }
 
+void ReadWriteIndexes(RestClient& client, const nlohmann::json& metadata,
+                      rollout::InventorySection* section) {
+  for (const auto& [name, stream] : At(metadata, {"data_stream", "data_stream"}).items()) {
+    const nlohmann::json& indices = At(stream, {"indices"});
+    section->objects["data stream " + name] =
+        indices.empty() ? "" : Text(At(indices.back(), {"index_name"}));
+  }
+  const nlohmann::json& indices = At(metadata, {"indices"});
+  if (std::ranges::all_of(indices, [](const auto& one) { return At(one, {"aliases"}).empty(); }))
+    return;
+  // The cluster state has only their names.
+  const auto holders = AskJson(client, {.path = "/_alias?expand_wildcards=all"});
+  if (!holders.ok()) {
+    section->error = Message(holders.status());
+    return;
+  }
+  for (const auto& [alias, index] : WriteIndexesOfAliases(*holders)) {
+    // Plugins and Dashboards move their own.
+    if (!alias.starts_with('.')) section->objects["alias " + alias] = index;
+  }
+}
+
 void ReadMetadata(RestClient& client, rollout::ClusterContents* contents) {
   const auto state = AskJson(
       client,

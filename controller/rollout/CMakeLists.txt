@@ -69,6 +69,7 @@ drover_room(drover_planning
     planning/zones.cc
     checks/config_mounts.cc
     planning/versions/dashboards.cc
+    planning/versions/dashboards_owner.cc
     planning/unattended/checks.cc
     planning/versions/file_downgrade.cc
   DEPENDS drover_model drover_base)

@@ -73,6 +73,7 @@ void FillDashboardsRun(const health::DashboardsRun& run, v1::DashboardsRun* to) 
   if (run.last_exit_code) to->set_last_exit_code(*run.last_exit_code);
   to->set_files_edited(run.files_edited);
   to->set_version(run.version);
+  for (const std::string& host : run.hosts) to->add_hosts(host);
 }
 
 }  // namespace drover::agent

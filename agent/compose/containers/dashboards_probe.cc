@@ -1,6 +1,7 @@
 #include "agent/compose/containers/dashboards_probe.h"
 
 #include <re2/re2.h>
+#include <yaml-cpp/yaml.h>
 
 #include <algorithm>
 #include <chrono>
@@ -19,6 +20,7 @@ namespace {
 constexpr size_t kLongestProbeAnswer = size_t{1} << 20;
 constexpr size_t kMostBasePaths = 4;
 constexpr char kBasePathSetting[] = "server.basePath";
+constexpr char kHostsSetting[] = "opensearch.hosts";
 
 // Dashboards replaces ${NAME} in its configuration file.
 std::string ExpandConfigValue(const std::string& value, const ContainerDetail& container) {
@@ -51,6 +53,38 @@ std::vector<std::string> DashboardsConfigFiles(const std::string& process,
   for (std::string& file : files)
     file.insert(0, process + (file.starts_with('/') ? "/root" : "/cwd/"));
   return files;
+}
+
+std::vector<std::string> ProcessesOf(const std::string& proc, const ContainerDetail& container) {
+  std::vector<std::string> processes;
+  for (const auto& process :
+       ReadProcessTree(proc, container).value_or(std::vector<ContainerProcess>()))
+    processes.push_back(proc + "/" + std::to_string(process.pid));
+  return processes;
+}
+
+// As YAML: the setting is one URL, or a list.
+std::string HostsInConfigFile(const std::string& path) {
+  if (!IsFile(path)) return "";
+  try {
+    YAML::Node config = YAML::Load(ReadFile(path).value_or(""));
+    return YAML::Dump(config[kHostsSetting] ? config[kHostsSetting]
+                                            : config["opensearch"]["hosts"]);
+  } catch (const YAML::Exception&) {
+    return "";
+  }
+}
+
+// Without their credentials.
+std::vector<std::string> HostsOfUrls(const std::string& urls) {
+  re2::StringPiece rest(urls);
+  std::vector<std::string> hosts;
+  for (std::string scheme, host, port; RE2::FindAndConsume(
+           &rest, R"((https?)://(?:[^\s"']*@)?([\w.-]+)(?::(\d+))?)", &scheme, &host, &port);) {
+    if (port.empty()) port = scheme == "http" ? "80" : "443";
+    hosts.push_back(host.append(":").append(port));
+  }
+  return hosts;
 }
 
 // A red Dashboards also answers 200.
@@ -87,16 +121,14 @@ StatusOr<ProbeResult> RequestStatus(const std::string& address, uint16_t port,
 }  // namespace
 
 std::vector<std::string> FindBasePaths(const std::string& proc, const ContainerDetail& container) {
-  std::vector<std::string> paths, processes;
+  const std::vector<std::string> processes = ProcessesOf(proc, container);
+  std::vector<std::string> paths;
   const auto add = [&paths](std::string path) {
     RE2::GlobalReplace(&path, R"(^["']|/*["']?$)", "");
     if (paths.size() < kMostBasePaths && RE2::FullMatch(path, "/[!-~]{1,200}") &&
         std::ranges::count(paths, path) == 0)
       paths.push_back(std::move(path));
   };
-  for (const auto& process :
-       ReadProcessTree(proc, container).value_or(std::vector<ContainerProcess>()))
-    processes.push_back(proc + "/" + std::to_string(process.pid));
   for (const std::string& process : processes)
     std::ranges::for_each(CommandLineValues(process, R"(--server\.basePath)"), add);
   for (const char* name : {"SERVER_BASEPATH", kBasePathSetting})
@@ -106,6 +138,26 @@ std::vector<std::string> FindBasePaths(const std::string& proc, const ContainerD
       add(ExpandConfigValue(SettingsOfYamlFile(file)[kBasePathSetting].value, container));
   }
   return paths;
+}
+
+std::vector<std::string> FindCalledHosts(const std::string& proc,
+                                         const ContainerDetail& container) {
+  const std::vector<std::string> processes = ProcessesOf(proc, container);
+  // The entrypoint turns these variables into the option.
+  std::vector<std::string> values = {ContainerVariable(container, "OPENSEARCH_HOSTS"),
+                                     ContainerVariable(container, kHostsSetting)};
+  for (const std::string& process : processes) {
+    for (std::string& value : CommandLineValues(process, R"(--opensearch\.hosts)"))
+      values.push_back(std::move(value));
+  }
+  for (const std::string& process : processes) {
+    for (const std::string& file : DashboardsConfigFiles(process, container))
+      values.push_back(ExpandConfigValue(HostsInConfigFile(file), container));
+  }
+  for (const std::string& value : values) {
+    if (std::vector<std::string> hosts = HostsOfUrls(value); !hosts.empty()) return hosts;
+  }
+  return {};
 }
 
 StatusOr<ProbeResult> ProbeDashboards(const std::string& address, uint16_t port,

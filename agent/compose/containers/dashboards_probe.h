@@ -18,6 +18,9 @@ inline constexpr Millis kProbeTimeout{5'000};  // of each request
 // files, in that order. `proc` is the host's /proc.
 std::vector<std::string> FindBasePaths(const std::string& proc, const ContainerDetail& container);
 
+// The nodes that it calls, as HOST:PORT, by opensearch.hosts in one of those places.
+std::vector<std::string> FindCalledHosts(const std::string& proc, const ContainerDetail& container);
+
 struct ProbeResult {
   int status_code = 0;
   std::string path;

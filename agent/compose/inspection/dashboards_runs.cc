@@ -69,6 +69,7 @@ health::DashboardsRun DashboardsRuns::Ask(const ContainerDetail& container) {
 // The lock is not held while the container is asked.
 health::DashboardsRun DashboardsRuns::Refresh(const ContainerDetail& container) {
   Entry entry{container.started_at, container.state, container.error, Ask(container)};
+  entry.run.hosts = FindCalledHosts(proc_, container);
   const Time now = clock_->Now();
   const Millis age = std::chrono::duration_cast<Millis>(now - container.started_at);
   const bool is_settled = container.state != "running" || entry.run.IsReady();
@@ -80,14 +81,15 @@ health::DashboardsRun DashboardsRuns::Refresh(const ContainerDetail& container) 
   return entry.run;
 }
 
-health::DashboardsRun DashboardsRuns::Read(const ContainerDetail& container) {
+health::DashboardsRun DashboardsRuns::Read(const ContainerDetail& container, bool fresh) {
   std::unique_lock lock(mutex_);
   const auto found = entries_.find(container.id);
   const Entry known = found == entries_.end() ? Entry() : found->second;
   lock.unlock();
   const bool is_known = known.started_at == container.started_at &&
                         known.state == container.state && known.error == container.error;
-  health::DashboardsRun run = is_known ? known.run : Refresh(container);
+  health::DashboardsRun run =
+      is_known && !(fresh && known.run.IsReady()) ? known.run : Refresh(container);
   run.files_edited = container.state == "running" && !run.IsReady() && HasEditedFile(container);
   return run;
 }

@@ -20,7 +20,8 @@ class DashboardsRuns {
       : engine_(engine), clock_(clock), proc_(std::move(proc)) {}
 
   // Asks only a container that is new, or that has started or stopped since the last request.
-  health::DashboardsRun Read(const ContainerDetail& container);
+  // With `fresh`, also one that was ready.
+  health::DashboardsRun Read(const ContainerDetail& container, bool fresh);
   // Asks those that are due, and returns whether an answer has changed. Call it every second.
   bool Poll();
 

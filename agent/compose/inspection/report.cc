@@ -59,6 +59,7 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   to->set_restart_policy(detail.restart_policy);
   for (const ContainerNetwork& network : detail.networks) {
     if (!network.address.empty()) to->add_addresses(network.address);
+    for (const std::string& alias : network.aliases) to->add_aliases(alias);
   }
   if (detail.started_at != Time{}) *to->mutable_started_at() = ToTimestamp(detail.started_at);
   if (detail.finished_at != Time{}) *to->mutable_finished_at() = ToTimestamp(detail.finished_at);
@@ -166,7 +167,7 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
     if (LooksLikeNode(*detail)) {
       FillRun(runs->Read(*detail, fresh), service->mutable_container()->mutable_run());
     } else if (health::IsDashboardsImage(detail->image)) {
-      FillDashboardsRun(runs->dashboards().Read(*detail),
+      FillDashboardsRun(runs->dashboards().Read(*detail, fresh),
                         service->mutable_container()->mutable_dashboards());
     }
   }

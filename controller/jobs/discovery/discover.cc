@@ -13,6 +13,7 @@
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
+#include "controller/rollout/planning/versions/dashboards_owner.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::jobs {
@@ -49,7 +50,7 @@ class Draft {
     proposal_.spec.name = name;
   }
 
-  Proposal Make(const std::set<ProjectKey>& shared_projects) {
+  Proposal Make() {
     if (group_.name != proposal_.spec.name) {
       Note("the cluster's own name is \"" + group_.name + "\"; " + proposal_.spec.name +
            " is its name in Drover");
@@ -62,7 +63,7 @@ class Draft {
     via_agents ? AddAgentEndpoints() : AddEndpoints();
     if (group_.cluster == nullptr) NoteGrouping();
     AddRepository();
-    AddCompanions(shared_projects);
+    AddCompanions();
     std::tie(proposal_.access_error, proposal_.access_fault) =
         group_.cluster == nullptr ? BestError()
                                   : std::pair(group_.cluster->problem, group_.cluster->fault);
@@ -274,17 +275,20 @@ class Draft {
     }
   }
 
-  // Dashboards beside the members follow them, where their tag is a version.
-  void AddCompanions(const std::set<ProjectKey>& shared_projects) {
+  // Dashboards beside the members that call them follow them, where their tag is a version.
+  void AddCompanions() {
     std::set<ProjectKey> projects;
     for (const GroupMember& member : group_.members) {
       projects.emplace(member.container->host, member.container->project);
     }
     for (const ProjectKey& key : projects) {
       const rollout::ProjectView* const project = search_.Project(key);
-      if (project == nullptr || shared_projects.contains(key)) continue;
+      const auto host = std::ranges::find(search_.hosts, key.first, &rollout::HostView::name);
+      if (project == nullptr || host == search_.hosts.end()) continue;
       for (const ServiceView& service : project->services) {
-        if (service.container) AddCompanion(key, service);
+        if (service.container && OwnerOf(service, *project, *host, proposal_.spec.members) ==
+                                     rollout::DashboardsOwner::kThisCluster)
+          AddCompanion(key, service);
       }
     }
   }
@@ -386,21 +390,11 @@ Proposals Propose(const FleetSearch& search, const FoundNodes& found, const Surv
                   const std::string& focus) {
   const std::vector<NodeGroup> groups = GroupNodes(found.nodes, survey, search);
   const std::vector<std::string> names = NamesOf(groups);
-  std::map<ProjectKey, std::set<const NodeGroup*>> clusters_in;
-  for (const NodeGroup& group : groups) {
-    for (const GroupMember& member : group.members) {
-      clusters_in[{member.container->host, member.container->project}].insert(&group);
-    }
-  }
-  std::set<ProjectKey> shared;
-  for (const auto& [key, some] : clusters_in) {
-    if (some.size() > 1) shared.insert(key);
-  }
   Proposals proposals;
   const auto focused = static_cast<size_t>(std::ranges::find(names, focus) - names.begin());
   for (size_t i = 0; i < groups.size(); ++i) {
     if (groups[i].members.empty()) continue;
-    proposals.clusters.push_back(Draft(groups[i], search, survey, names[i]).Make(shared));
+    proposals.clusters.push_back(Draft(groups[i], search, survey, names[i]).Make());
     const bool told = std::none_of(groups[i].members.begin(), groups[i].members.end(),
                                    [](const GroupMember& member) { return member.unknown; });
     if (!told || (focused < groups.size() && i != focused)) continue;

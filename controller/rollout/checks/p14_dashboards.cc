@@ -15,12 +15,10 @@ bool NamesDashboards(const std::string& image) {
   return ParseImage(image).repository.find("dashboards") != std::string::npos;
 }
 
-// OpenSearch-Dashboards: src/core/server/opensearch/version_check: the same major, and its minor
-// not above that of any node.
 std::string PairProblem(const std::string& where, const std::string& tag, const Version& to) {
   const std::optional<Version> version = ParseVersion(tag);
   if (!version) return where + " has the tag " + tag + ", which is not a version";
-  if (version->major == to.major && version->minor <= to.minor) return "";
+  if (WorksWith(*version, to)) return "";
   return where + " is at " + version->ToString() + ", which does not work with " + to.ToString();
 }
 
@@ -55,16 +53,25 @@ Finding RunP14(const CheckInput& in) {
       if (!in.request.from_files && IsCompanion(in.spec, place.first, place.second, service.name))
         continue;
       const std::string where = place.first + "/" + place.second + "/" + service.name;
-      if (!PairProblem(where, ParseImage(service.image).tag, *to).empty()) unnamed.push_back(where);
+      const DashboardsOwner owner = OwnerOf(in.spec, in.world, place.first, place.second, service);
+      if (owner == DashboardsOwner::kOtherCluster ||
+          PairProblem(where, ParseImage(service.image).tag, *to).empty())
+        continue;
+      unnamed.push_back(owner == DashboardsOwner::kUnknown ? where + " (if it calls this cluster)"
+                                                           : where);
     }
+  }
+  for (const auto& [one, is_affected] : FindIncompatibleDashboards(in.spec, in.world, *to)) {
+    if (in.world.Project(one.host, one.project) == nullptr &&
+        !IsCompanion(in.spec, one.host, one.project, one.service))
+      unnamed.push_back(one.host + "/" + one.project + "/" + one.service);
   }
   if (!wrong.empty()) {
     return Block(Join(wrong), "write the image of the companion with {version} in its tag");
   }
   if (!unnamed.empty()) {
     return Warn(
-        "Dashboards services in the nodes' projects are incompatible with " + to->ToString() +
-            ": " + Join(unnamed),
+        "these Dashboards services are incompatible with " + to->ToString() + ": " + Join(unnamed),
         in.request.from_files
             ? "change its image in the Compose files too"
             : "list it under companions in the cluster file, or upgrade it after the last node");

@@ -5,6 +5,7 @@
 #include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/from_files.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -53,6 +54,8 @@ void AddDashboards(const ServicePlace& place, const std::string& image, const Wo
   const ServiceView* service = world.Service(place.host, place.project, place.service);
   if (service == nullptr || !service->container || !IsDashboards(service->image)) return;
   if (Find(spec->companions, place) != nullptr || Find(spec->members, place) != nullptr) return;
+  if (OwnerOf(*spec, world, place.host, place.project, *service) == DashboardsOwner::kOtherCluster)
+    return;
   spec->companions.push_back({place.host, place.project, place.service, image});
 }
 

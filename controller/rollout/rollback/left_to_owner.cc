@@ -43,14 +43,18 @@ LeftToOwner FindLeftToOwner(const Plan& plan, const World& world,
   std::vector<Application> applications = ApplicationsOf(plan.spec, world);
   std::erase_if(applications, std::not_fn(stays));
   left.others = MustFollow(applications, plan.members.front().to_image);
-  if (!plan.undo) return left;
-  AddDockerfiles(plan, world, &left.others);
-  for (const Application& one : IncompatibleDashboards(plan.spec, world, *target)) {
+  if (plan.undo) AddDockerfiles(plan, world, &left.others);
+  const PlanRequest& request = plan.request;
+  const bool is_last_hop =
+      request.final_version.empty() || request.final_version == request.to_version;
+  if (!plan.undo && !(plan.ChangesVersion() && is_last_hop)) return left;
+  for (const auto& [one, is_affected] : FindIncompatibleDashboards(plan.spec, world, *target)) {
     if (!stays(one)) continue;
-    left.broken.push_back({one.service + " on " + one.host + " stays on Dashboards " +
-                               ParseImage(one.image).tag + ", which does not work with " +
-                               plan.Target(),
-                           "set its tag to " + plan.Target() + ", and recreate it with Compose"});
+    (is_affected ? left.broken : left.others)
+        .push_back({one.service + " on " + one.host + " stays on Dashboards " +
+                        ParseImage(one.image).tag + ", which does not work with " + plan.Target(),
+                    (is_affected ? "set" : "if it calls this cluster, set") +
+                        (" its tag to " + plan.Target()) + ", and recreate it with Compose"});
   }
   return left;
 }

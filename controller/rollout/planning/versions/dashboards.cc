@@ -23,6 +23,7 @@ struct RunningDashboards {
   MemberSpec place;
   const ServiceView* service = nullptr;  // it has a container
   bool is_companion = false;
+  bool is_ours = true;  // otherwise it is not known which cluster it calls
 };
 
 // Null if the service has no container, or its host has not reported it.
@@ -67,7 +68,8 @@ std::string ImageOfOtherVersion(const RunningDashboards& dashboards, const Versi
 
 void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashboards& dashboards,
                  std::vector<DashboardsMismatch>* found) {
-  const auto& [service, view, is_companion] = dashboards;
+  const auto& [service, view, is_companion, is_ours] = dashboards;
+  if (!is_ours) return;
   const Version nodes = *LowestVersion(world.cluster);
   const std::string image = ImageOfOtherVersion(dashboards, nodes);
   const std::optional<Version> runs = OtherVersionInTag(image, nodes);
@@ -95,44 +97,43 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashb
   }
 }
 
-// In a project with the nodes of another cluster, Dashboards may belong to those.
-bool IsUnlistedDashboards(const ClusterSpec& spec, const World& world, const Application& service,
-                          const std::vector<Application>& all) {
-  const ServiceView* view = ServiceWithContainer(world, service);
-  if (view == nullptr) return false;
-  const ContainerView& container = *view->container;
-  const bool is_official = IsOfficialDashboards(service.image);
-  // One that keeps running without a port is another program with a similar name.
-  if (!is_official &&
-      (!container.dashboards || (container.dashboards->status_code == 0 &&
-                                 container.state == "running" && container.restart_count == 0)))
-    return false;
-  const auto in_project = [&service](const auto& other) {
-    return other.host == service.host && other.project == service.project;
-  };
-  const auto is_same = [&](const CompanionSpec& other) {
-    return in_project(other) && other.service == service.service;
-  };
-  const auto is_node = [&](const Application& other) {
-    const ServiceView* seen = ServiceWithContainer(world, other);
-    return in_project(other) && (ParseImage(other.image).repository.ends_with("opensearch") ||
-                                 (!is_official && seen != nullptr && seen->container->run));
-  };
-  return std::ranges::none_of(spec.companions, is_same) && std::ranges::none_of(all, is_node);
+// One that keeps running without a port is another program with a similar name.
+bool IsUnlistedDashboards(const ServiceView& service) {
+  const ContainerView& container = *service.container;
+  return IsOfficialDashboards(container.image) || IsOfficialDashboards(service.image) ||
+         (container.dashboards && (container.dashboards->status_code != 0 ||
+                                   container.state != "running" || container.restart_count > 0));
 }
 
+// The companions, and those on the nodes' hosts that belong to the cluster, or may.
 std::vector<RunningDashboards> DashboardsOf(const ClusterSpec& spec, const World& world) {
   std::vector<RunningDashboards> found;
-  const auto add = [&](const auto& place, bool is_companion) {
+  std::set<std::string> places;
+  for (const MemberSpec& node : spec.members) places.insert(Place(node));
+  const auto add = [&](const MemberSpec& place, bool is_companion) {
     const ServiceView* service = ServiceWithContainer(world, place);
-    if (service != nullptr &&
-        (service->container->dashboards || IsDashboards(service->container->image)))
-      found.push_back({{place.host, place.project, place.service, ""}, service, is_companion});
+    if (service == nullptr ||
+        !(service->container->dashboards || IsDashboards(service->container->image)) ||
+        !places.insert(Place(place)).second || (!is_companion && !IsUnlistedDashboards(*service)))
+      return;
+    const DashboardsOwner owner = is_companion
+                                      ? DashboardsOwner::kThisCluster
+                                      : OwnerOf(spec, world, place.host, place.project, *service);
+    if (owner != DashboardsOwner::kOtherCluster)
+      found.push_back({place, service, is_companion, owner == DashboardsOwner::kThisCluster});
   };
-  for (const CompanionSpec& companion : spec.companions) add(companion, true);
-  const std::vector<Application> others = ApplicationsOf(spec, world);
-  for (const Application& other : others) {
-    if (IsUnlistedDashboards(spec, world, other, others)) add(other, false);
+  for (const CompanionSpec& one : spec.companions)
+    add({one.host, one.project, one.service, ""}, true);
+  for (const Application& one : ApplicationsOf(spec, world))
+    add({one.host, one.project, one.service, ""}, false);
+  std::set<std::string> hosts;
+  for (const MemberSpec& node : spec.members) {
+    const HostView* host = world.Host(node.host);
+    if (host == nullptr || !hosts.insert(node.host).second) continue;
+    for (const ProjectView& project : host->projects) {
+      for (const ServiceView& service : project.services)
+        add({node.host, project.name, service.name, ""}, false);
+    }
   }
   return found;
 }
@@ -185,13 +186,32 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
   return faults;
 }
 
-std::vector<Application> IncompatibleDashboards(const ClusterSpec& spec, const World& world,
-                                                const Version& nodes) {
-  std::vector<Application> found;
+DashboardsOwner OwnerOf(const ClusterSpec& spec, const World& world, const std::string& host,
+                        const std::string& project, const ServiceView& service) {
+  HostView unreported;
+  unreported.name = host;
+  const HostView& on = world.Host(host) == nullptr ? unreported : *world.Host(host);
+  const ProjectView* in = world.Project(host, project);
+  if (in == nullptr) in = on.Project(project);
+  return in == nullptr ? DashboardsOwner::kUnknown : OwnerOf(service, *in, on, spec.members);
+}
+
+// OpenSearch-Dashboards: src/core/server/opensearch/version_check.
+bool WorksWith(const Version& dashboards, const Version& nodes) {
+  return dashboards.major == nodes.major && dashboards.minor <= nodes.minor;
+}
+
+std::vector<IncompatibleDashboards> FindIncompatibleDashboards(const ClusterSpec& spec,
+                                                               const World& world,
+                                                               const Version& nodes) {
+  std::vector<IncompatibleDashboards> found;
   for (const RunningDashboards& one : DashboardsOf(spec, world)) {
     const std::string image = ImageOfOtherVersion(one, nodes);
-    if (const auto runs = OtherVersionInTag(image, nodes); runs && !IsSameMinor(*runs, nodes))
-      found.push_back({one.place.host, one.place.project, one.place.service, image});
+    const auto runs = OtherVersionInTag(image, nodes);
+    if (!runs || WorksWith(*runs, nodes)) continue;
+    const auto& run = one.service->container->dashboards;
+    found.push_back({{one.place.host, one.place.project, one.place.service, image},
+                     one.is_ours || (run && run->status_code && !run->IsReady())});
   }
   return found;
 }

@@ -7,6 +7,7 @@
 
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/planning/versions/applications.h"
+#include "controller/rollout/planning/versions/dashboards_owner.h"
 
 namespace drover::rollout {
 
@@ -18,14 +19,26 @@ struct DashboardsMismatch {
   bool only_patch = false;
 };
 
-// Of the companions and the nodes' projects, by the tags of their containers in `world` or else in
-// the hosts' last reports. Empty unless all nodes run one version.
+// Of the companions and the cluster's other Dashboards, by the tags of their containers in `world`
+// or else in the hosts' last reports. Empty unless all nodes run one version.
 std::vector<DashboardsMismatch> FindDashboardsMismatches(const ClusterSpec& spec,
                                                          const World& world);
 
+// As in dashboards_owner.h, for a service of that host and project.
+DashboardsOwner OwnerOf(const ClusterSpec& spec, const World& world, const std::string& host,
+                        const std::string& project, const ServiceView& service);
+
+bool WorksWith(const Version& dashboards, const Version& nodes);
+
+struct IncompatibleDashboards {
+  Application service;
+  bool is_affected = false;  // it calls this cluster, or does not serve; otherwise neither is known
+};
+
 // Of the same services, those whose containers would not work with nodes of that version.
-std::vector<Application> IncompatibleDashboards(const ClusterSpec& spec, const World& world,
-                                                const Version& nodes);
+std::vector<IncompatibleDashboards> FindIncompatibleDashboards(const ClusterSpec& spec,
+                                                               const World& world,
+                                                               const Version& nodes);
 
 struct DashboardsFault {
   std::string place;  // HOST/PROJECT/SERVICE

@@ -106,5 +106,25 @@ TEST(DashboardsVerdictTest, OnlyAnErrorOrALongWaitIsAFault) {
               ::testing::HasSubstr("DELETE /.kibana_2"));
 }
 
+TEST(DashboardsProbeTest, FindsTheCalledHostsWithoutTheirCredentials) {
+  TempFolder host;
+  ContainerDetail container;
+  container.id = "c1";
+  container.pid = 7;
+  host.Write("proc/7/stat", "7 (node) S 1");
+  host.Write("proc/7/mountinfo", "1 1 0:1 /containers/c1/hostname /etc/hostname");
+  const auto in_file = [&](const std::string& text) {
+    host.Write("proc/7/cwd/config/opensearch_dashboards.yml", text);
+    return FindCalledHosts(host.At("proc"), container);
+  };
+  EXPECT_THAT(in_file("opensearch:\n  hosts:\n    - https://a:9200\n    - https://b\n"),
+              ElementsAre("a:9200", "b:443"));
+  EXPECT_THAT(in_file("# opensearch.hosts: http://a:9200\nserver.name: x\n"), ElementsAre());
+  EXPECT_THAT(in_file("opensearch.hosts: ["), ElementsAre());
+  EXPECT_THAT(in_file("opensearch.hosts: http://localhost:9200"), ElementsAre("localhost:9200"));
+  container.environment = {R"(OPENSEARCH_HOSTS=["http://admin:p@ss@new:9200","http://os_2:9201"])"};
+  EXPECT_THAT(FindCalledHosts(host.At("proc"), container), ElementsAre("new:9200", "os_2:9201"));
+}
+
 }  // namespace
 }  // namespace drover::agent

@@ -101,12 +101,13 @@ TEST_F(ServingTest, TheRemedyForAFullHeapOfAnUnknownNodeIsNotTheRefusedRestart) 
   EXPECT_THAT(RunOne("P1", world_).remedy, ::testing::EndsWith("drover repair " + spec_.name));
 }
 
-TEST_F(ServingTest, AVendorsDashboardsGetsAVerdictUnlessItMayServeOtherNodes) {
+TEST_F(ServingTest, AVendorsDashboardsGetsAVerdictUnlessItCallsOtherNodes) {
   ContainerView& container = *AddService("wazuh-dashboard", "exited").container;
   container.dashboards = health::DashboardsRun();
   EXPECT_TRUE(FindDashboardsFaults(spec_, world_).empty());
   container.exit_code = 1;
   EXPECT_EQ(FindDashboardsFaults(spec_, world_).size(), 1U);
+  container.dashboards = health::DashboardsRun{.hosts = {"wazuh-indexer:9200"}};
   AddService("wazuh-indexer", "running").container->run = health::NodeRun();
   EXPECT_TRUE(FindDashboardsFaults(spec_, world_).empty());
 }
