@@ -78,8 +78,17 @@ Exit FailOrShowOutage(Session& session, StatusData& data, const grpc::Status& fa
   return Exit::kError;
 }
 
+// An unconfirmed item counts: on a single host, no second health check follows. So does planned
+// downtime, which is no item.
+bool NeedsAttention(const StatusData& data) {
+  return !data.attention || !data.attention->items().empty() ||
+         std::ranges::any_of(data.clusters.clusters(),
+                             [](const v1::Cluster& one) { return !one.problem().empty(); });
+}
+
 struct StatusArgs {
   std::string cluster;  // empty: all
+  bool exit_code = false;
 };
 
 Exit RunStatus(Session& session, const StatusArgs& args) {
@@ -116,7 +125,8 @@ Exit RunStatus(Session& session, const StatusArgs& args) {
     if (!HasEnded(rollout.state())) session.NameByCluster(rollout);
   }
   data.campaigns = KnownCampaigns(session);
-  return ShowStatus(session, data);
+  const Exit shown = ShowStatus(session, data);
+  return shown == Exit::kOk && args.exit_code && NeedsAttention(data) ? Exit::kProblems : shown;
 }
 
 struct DismissArgs {
@@ -145,6 +155,8 @@ void AddStatus(ArgParser& app, Command& selected) {
       app.add_subcommand("status", "Show what needs attention, hosts, clusters and open rollouts");
   const auto of_status = std::make_shared<StatusArgs>();
   AddName(sub, "name", of_status->cluster, "CLUSTER", "List only this cluster")->required(false);
+  sub->add_flag("--exit-code", of_status->exit_code,
+                "Exit with 10 if something needs attention, or a cluster does not answer");
   OnRun(sub, selected, of_status, &RunStatus);
   Declare(sub, selected, {.path = local::PathUse::kHistory, .login = local::LoginTo::kNamedOrAll});
   const auto args = std::make_shared<DismissArgs>();
