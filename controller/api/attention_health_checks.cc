@@ -34,6 +34,7 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   attention::Cluster& known = state_.clusters.at(cluster.spec.name);
   if (changed && !ReadRollouts(cluster.spec.name, &known).ok()) return;
   known.file_downgrade = downgrade;
+  known.files_ahead = rollout::FindFilesAhead(cluster.spec, world);
   known.sample = attention::NextSample(known, seen, parts_.clock->Now());
   Advise(&known);
   known.dashboards_faults = rollout::FindDashboardsFaults(cluster.spec, world);

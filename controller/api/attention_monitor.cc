@@ -178,6 +178,10 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
   DROVER_ASSIGN_OR_RETURN(
       const rollout::UpgradeHistory history,
       is_at_rest ? driver::LoadHistory(*parts_.rollouts, name) : rollout::UpgradeHistory(rollouts));
+  cluster->tried_versions.clear();
+  for (const rollout::Rollout& one : history.rollouts()) {
+    if (one.plan->ChangesVersion()) cluster->tried_versions.insert(one.plan->Target());
+  }
   if (is_at_rest) cluster->unkept_writes = FindUnkeptWrites(history);
   recorded_steps_[name] = FindRecordedSteps(history, /*is_ending=*/false);
   for (rollout::Rollout& rollout : rollouts) {

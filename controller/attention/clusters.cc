@@ -190,6 +190,30 @@ void AddFileDowngrade(const Cluster& cluster, const Sample& sample, Result* resu
       .add_clusters(name);
 }
 
+// A file that the owner has edited for an upgrade yet to come is no problem.
+void AddFilesAhead(const Cluster& cluster, Result* result) {
+  std::vector<std::string> nodes;
+  const rollout::FileAhead* last = nullptr;
+  for (const rollout::FileAhead& one : cluster.files_ahead) {
+    if (!cluster.tried_versions.contains(one.version)) continue;
+    nodes.push_back(one.node.service + " on " + one.node.host);
+    last = &one;
+  }
+  if (last == nullptr || HasRunningRollout(cluster)) return;
+  const std::string& name = cluster.spec.name;
+  const ItemText text{
+      .subject = "cluster " + name + " newer files",
+      .summary = name + " has a newer version in its Compose file",
+      .reason = "`docker compose up` would upgrade " + NearestInWords(nodes, "") + " to " +
+                last->version +
+                " without checks or a backup. Finish the upgrade, or set the image back to " +
+                last->image + " unless an upgraded node shares it",
+      .command = "",
+      .next_steps = cluster.next_steps};
+  AddItem(pb::ATTENTION_KIND_CLUSTER_FILE_UPGRADE, pb::SEVERITY_WARNING, text, Time(), result)
+      .add_clusters(name);
+}
+
 // An emptied cluster is green, so no health check shows this.
 void AddBlockedRollback(const Cluster& cluster, Time now, Result* result) {
   if (cluster.rollouts.empty() || !cluster.is_request_refused) return;
@@ -238,6 +262,7 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
   }
   AddUnhealthyNodes(state, cluster, sample, result);
   AddFileDowngrade(cluster, sample, result);
+  if (!IsOutdated(cluster, sample)) AddFilesAhead(cluster, result);
   AddEmptied(state, cluster, result);
   AddOwnAccess(state, cluster, sample, result);
   if (!sample.unlisted.empty()) AddUnlisted(cluster, sample, result);

@@ -12,6 +12,7 @@
 #include "common/base/time.h"
 #include "controller/model/cluster_spec.h"
 #include "controller/rollout/planning/versions/dashboards.h"
+#include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/planning/world/world.h"
 #include "drover/control/v1/attention.pb.h"
 #include "drover/control/v1/campaign.pb.h"
@@ -75,10 +76,12 @@ struct Cluster {
   bool downtime_planned = false;  // by the newest rollout
   Millis expected_downtime{};     // by its plan
   std::optional<std::string> newest_patch;  // as in pb::Cluster
+  std::set<std::string> tried_versions;     // the targets of its rollouts
   // The newest patch release that has failed on it or was rolled back, and by which rollout.
   std::string rejected_patch, rejected_by;
   // At the last health check that saw a version.
   std::string file_downgrade;  // of one of its nodes, in words; empty if there is none
+  std::vector<rollout::FileAhead> files_ahead;
   std::vector<rollout::DashboardsMismatch> dashboards;
   std::vector<rollout::DashboardsFault> dashboards_faults;
 };

@@ -7,24 +7,52 @@
 
 namespace drover::rollout {
 
-bool FileNamesOlderVersion(const ServiceView& service) {
-  if (!service.container || service.container->state != "running") return false;
+namespace {
+
+// How the version in the files compares with that of the container; 0 if that cannot be told.
+int CompareFileVersion(const ServiceView& service) {
+  if (!service.container) return 0;
   const std::string& image = service.container->image;
   const auto named = ParseVersionTag(service.image);
   const auto runs = ParseVersionTag(image);
-  return named && runs && named->version < runs->version &&
-         ParseImage(service.image).repository == ParseImage(image).repository;
+  if (!named || !runs || named->version == runs->version ||
+      ParseImage(service.image).repository != ParseImage(image).repository)
+    return 0;
+  return named->version < runs->version ? -1 : 1;
+}
+
+const ServiceView* ReportedServiceOf(const MemberSpec& node, const World& world) {
+  const HostView* host = world.Host(node.host);
+  const ProjectView* project = world.Project(node.host, node.project);
+  if (project == nullptr && host != nullptr) project = host->Project(node.project);
+  return project == nullptr ? nullptr : project->Service(node.service);
+}
+
+}  // namespace
+
+bool FileNamesOlderVersion(const ServiceView& service) {
+  return service.container && service.container->state == "running" &&
+         CompareFileVersion(service) < 0;
 }
 
 std::vector<MemberSpec> FindFileDowngrades(const ClusterSpec& spec, const World& world) {
   std::vector<MemberSpec> found;
   if (spec.service) return found;
   for (const MemberSpec& node : spec.members) {
-    const HostView* host = world.Host(node.host);
-    const ProjectView* project = world.Project(node.host, node.project);
-    if (project == nullptr && host != nullptr) project = host->Project(node.project);
-    const ServiceView* service = project == nullptr ? nullptr : project->Service(node.service);
+    const ServiceView* service = ReportedServiceOf(node, world);
     if (service != nullptr && FileNamesOlderVersion(*service)) found.push_back(node);
+  }
+  return found;
+}
+
+std::vector<FileAhead> FindFilesAhead(const ClusterSpec& spec, const World& world) {
+  std::vector<FileAhead> found;
+  if (spec.service) return found;
+  for (const MemberSpec& node : spec.members) {
+    const ServiceView* service = ReportedServiceOf(node, world);
+    if (service == nullptr || !service->container || CompareFileVersion(*service) <= 0) continue;
+    if (const auto named = ParseVersionTag(service->image))
+      found.push_back({node, service->container->image, named->version.ToString()});
   }
   return found;
 }
