@@ -46,6 +46,11 @@ Queries::~Queries() {
 
 void Queries::Answer(const v1::Query& query, const std::shared_ptr<grpc::Channel>& channel,
                      Reply reply) {
+  if (query.has_ping()) {
+    v1::QueryResult result;
+    result.set_query_id(query.query_id());
+    return reply(result);
+  }
   const bool follow = query.has_tail_log() && query.tail_log().follow();
   bool taken = false;
   if (follow) {

@@ -17,6 +17,7 @@ drover_room(drover_api
     attention_health_checks.cc
     attention_monitor.cc
     attention_service.cc
+    silent_hosts.cc
     server/authorize.cc
     server/call_pools.cc
     campaigns/campaign_draft.cc campaigns/campaign_overlap.cc

@@ -58,6 +58,7 @@ void AttentionMonitor::StartHealthChecks(jobs::ClusterLooks& looks, Millis inter
 void AttentionMonitor::RunDueChecks(jobs::ClusterLooks& looks) {
   timer_.Post([this, &looks] { RunDueChecks(looks); }, kSchedulerPeriod);
   std::vector<jobs::ClusterToLookAt> batch;
+  std::set<std::string> hosts_of_rollouts;
   {
     const std::lock_guard lock(mutex_);
     std::unique_lock changes(changes_mutex_);
@@ -71,6 +72,9 @@ void AttentionMonitor::RunDueChecks(jobs::ClusterLooks& looks) {
     }
     std::multimap<Time, const attention::Cluster*> due;  // least recently checked first
     for (const auto& [name, cluster] : state_.clusters) {
+      if (attention::HasRunningRollout(cluster)) {
+        for (const auto& node : cluster.spec.members) hosts_of_rollouts.insert(node.host);
+      }
       if (checking_.contains(name) || !attention::HealthCheckIsDue(cluster, interval, now))
         continue;
       due.emplace(cluster.sample ? cluster.sample->at : Time(), &cluster);
@@ -84,6 +88,7 @@ void AttentionMonitor::RunDueChecks(jobs::ClusterLooks& looks) {
       batch.push_back({cluster->file, cluster->spec});
     }
   }
+  silent_hosts_.Watch(*parts_.agents, std::move(hosts_of_rollouts), parts_.clock->Now());
   for (const jobs::ClusterToLookAt& cluster : batch) {
     looks.Then(cluster, jobs::Depth::kHealth, [this, name = cluster.spec.name](const jobs::Look&) {
       const std::lock_guard lock(changes_mutex_);

@@ -27,13 +27,6 @@ bool PlansDowntime(const rollout::Plan& plan) {
   return plan.HasDowntime() || (plan.OfService() && !plan.request.drain);
 }
 
-// A wait can get a new deadline without an event.
-bool HasRunningRollout(const attention::Cluster& cluster) {
-  return std::ranges::any_of(cluster.rollouts, [](const pb::Rollout& rollout) {
-    return !rollout.has_ended_at() && rollout.state() != pb::ROLLOUT_STATE_PAUSED;
-  });
-}
-
 void DropServicesThatRun(fleet::FleetAdmin& fleet, pb::Rollout* rollout) {
   const auto runs = [&fleet](const pb::StackProblem& problem) {
     if (!problem.has_service()) return false;
@@ -249,7 +242,8 @@ Status AttentionMonitor::ReadChanges() {
   loaded_ = false;  // if a read fails, the next call reads everything
   DROVER_RETURN_IF_ERROR(ReadClusters());
   for (auto& [name, cluster] : state_.clusters) {
-    if (changes.clusters.contains(name) || HasRunningRollout(cluster))
+    // A wait can get a new deadline without an event.
+    if (changes.clusters.contains(name) || attention::HasRunningRollout(cluster))
       DROVER_RETURN_IF_ERROR(ReadRollouts(name, &cluster));
   }
   for (const auto& [id, campaign] : state_.campaigns) {
@@ -265,6 +259,7 @@ Status AttentionMonitor::ReadChanges() {
 
 void AttentionMonitor::ReadInfrastructure() {
   state_.hosts.clear();
+  state_.silent_hosts = silent_hosts_.List();
   parts_.fleet->WalkHosts({}, [this](const fleet::HostStatus& host) {
     const rollout::HostView& view = host.view;
     if (!host.revoked) {

@@ -11,6 +11,7 @@
 #include "common/base/executor.h"
 #include "controller/api/advice/next_steps.h"
 #include "controller/api/control_server.h"
+#include "controller/api/silent_hosts.h"
 #include "controller/attention/evaluate.h"
 #include "controller/jobs/cluster_looks.h"
 
@@ -80,6 +81,7 @@ class AttentionMonitor {
   Changes changes_;
   std::set<std::string> checking_;
 
+  SilentHosts silent_hosts_;
   Executor timer_;  // last: its task uses the other members
 };
 

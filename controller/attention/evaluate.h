@@ -41,6 +41,8 @@ void ContinueWait(const pb::CampaignCluster& before, pb::CampaignCluster* row);
 // The list and the open campaigns in the Prometheus text format.
 std::string MetricsText(const State& state, const pb::GetAttentionResponse& list);
 
+bool HasRunningRollout(const Cluster& cluster);
+
 }  // namespace drover::attention
 
 #endif  // DROVER_CONTROLLER_ATTENTION_EVALUATE_H_

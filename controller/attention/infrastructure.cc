@@ -68,23 +68,26 @@ void AddHost(const State& state, const Host& host, bool in_maintenance,
         .set_host(host.name);
   }
   const bool is_expected = (host.cordoned && node_down.empty()) || in_maintenance;
-  if (is_expected || (host.connected && host.engine_error.empty())) return;
+  const bool is_silent = host.connected && state.silent_hosts.contains(host.name);
+  if (is_expected || (host.connected && host.engine_error.empty() && !is_silent)) return;
   ItemText text{"host " + host.name, "the Docker Engine of " + host.name + " is unreachable",
                 host.engine_error + "\nIf it is stopped, run there: sudo systemctl start docker",
                 "drover host show " + host.name};
-  if (host.connected) {
+  if (host.connected && !is_silent) {
     AddItem(pb::ATTENTION_KIND_HOST_ENGINE_DOWN, pb::SEVERITY_WARNING, text, Time(), result)
         .set_host(host.name);
     return;
   }
-  text.summary = "the agent of " + host.name + " is disconnected";
+  text.summary =
+      "the agent of " + host.name + (is_silent ? " does not answer" : " is disconnected");
   text.reason = node_down.empty()
                     ? "check drover-agent on the host, or cordon the host during maintenance"
                     : node_down + "; check the host and its drover-agent";
   text.reason += advice;
-  const bool confirmed = state.now - std::max(host.last_seen, state.started_at) >= kReconnectGrace;
+  const Time since = is_silent ? state.silent_hosts.at(host.name) : host.last_seen;
+  const bool confirmed = state.now - std::max(since, state.started_at) >= kReconnectGrace;
   AddItem(pb::ATTENTION_KIND_HOST_DISCONNECTED,
-          confirmed ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN, text, host.last_seen, result)
+          confirmed ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN, text, since, result)
       .set_host(host.name);
 }
 

@@ -258,6 +258,12 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
 
 }  // namespace
 
+bool HasRunningRollout(const Cluster& cluster) {
+  return std::ranges::any_of(cluster.rollouts, [](const pb::Rollout& rollout) {
+    return !rollout.has_ended_at() && rollout.state() != pb::ROLLOUT_STATE_PAUSED;
+  });
+}
+
 std::optional<Time> LastStop(const pb::Rollout& rollout) {
   std::optional<Time> last;
   for (const pb::MemberProgress& node : rollout.members()) {

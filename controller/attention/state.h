@@ -119,6 +119,7 @@ struct State {
   std::map<std::string, Cluster> clusters;    // by name
   std::map<std::string, Campaign> campaigns;  // by ID
   std::vector<Host> hosts;                    // without revoked ones
+  std::map<std::string, Time> silent_hosts;   // connected, but without an answer since then
   std::vector<Operator> operators;            // without revoked ones
   std::map<std::string, Notifier> notifiers;  // by name
   std::set<std::string> closed;               // keys of problems that are permanently over

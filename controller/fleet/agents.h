@@ -128,6 +128,11 @@ class Agents {
                               const ProjectQuestion& question, Millis timeout,
                               std::function<void(StatusOr<rollout::ProjectView>)> done) = 0;
 
+  // Whether a connected agent lets `timeout` pass without an answer. `done` is called once.
+  virtual void Ping(const std::string& /*host*/, Millis /*timeout*/,
+                    const std::function<void(bool is_silent)>& done) {
+    done(false);
+  }
   // Whether the host needs an action of its policy. `done` is called as by InspectProject.
   virtual void CheckAction(const std::string& /*host*/, const std::string& /*action*/,
                            Millis /*timeout*/,

@@ -106,6 +106,8 @@ class Gateway final : public Agents,
   void TryStart(const std::string& host, const std::string& project,
                 const rollout::TrialStart& trial,
                 const std::function<void(StatusOr<rollout::OperationEnd>)>& done) override;
+  void Ping(const std::string& host, Millis timeout,
+            const std::function<void(bool is_silent)>& done) override;
   void CheckAction(const std::string& host, const std::string& action, Millis timeout,
                    const std::function<void(StatusOr<rollout::ActionNeed>)>& done) override;
   void TailLog(const std::string& host, const std::string& project, const std::string& service,

@@ -154,6 +154,15 @@ void Gateway::FindProcesses(const std::string& host, const std::string& text,
           std::move(done)));
 }
 
+void Gateway::Ping(const std::string& host, Millis timeout,
+                   const std::function<void(bool is_silent)>& done) {
+  agent::v1::Query query;
+  query.mutable_ping();
+  Ask(host, std::move(query), timeout, [done](const StatusOr<agent::v1::QueryResult>& result) {
+    done(result.status().code() == StatusCode::kDeadlineExceeded);
+  });
+}
+
 void Gateway::CheckAction(const std::string& host, const std::string& action, Millis timeout,
                           const std::function<void(StatusOr<rollout::ActionNeed>)>& done) {
   agent::v1::Query query;

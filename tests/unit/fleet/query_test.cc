@@ -260,5 +260,20 @@ TEST_F(QueryTest, FollowFailsWithItsHost) {
   EXPECT_EQ(errors_.Get().code(), StatusCode::kUnavailable);
 }
 
+TEST_F(QueryTest, OnlyAConnectedAgentWithoutAnAnswerIsSilent) {
+  const auto agent = ConnectHost("h1");
+  Box<int> silent;
+  const auto note = [&silent](bool is_silent) { silent.Put(is_silent ? 1 : 0); };
+  gateway_->Ping("h1", kLong, note);
+  pb::AgentMessage answer;
+  answer.mutable_query_result()->set_query_id(agent->Read().query().query_id());
+  ASSERT_TRUE(agent->Send(answer));
+  EXPECT_EQ(silent.Get(0), 0);
+  gateway_->Ping("h1", Millis(20), note);
+  EXPECT_EQ(silent.Get(1), 1);
+  gateway_->Ping("h2", kLong, note);
+  EXPECT_EQ(silent.Get(2), 0);
+}
+
 }  // namespace
 }  // namespace drover::fleet

@@ -1,0 +1,33 @@
+// Items about the hosts and the Compose files of a rollout.
+#include <gmock/gmock.h>
+
+#include "tests/unit/attention/attention_fixture.h"
+
+namespace drover::attention {
+namespace {
+
+using ::testing::HasSubstr;
+
+TEST_F(AttentionTest, ASilentHostIsNamedAlthoughARolloutExplainsItsNode) {
+  state_.hosts = {
+      {.name = "h3", .connected = true, .engine_error = "", .certificate_expires = Time::max()}};
+  SetRollout("ROLLING");
+  Check(std::chrono::seconds(5), "yellow", 2);
+  EXPECT_EQ(Kinds(), "");
+  state_.silent_hosts["h3"] = state_.now;
+  ASSERT_EQ(Kinds(), "host_disconnected?");
+  EXPECT_EQ(First().summary(), "the agent of h3 does not answer");
+}
+
+TEST_F(AttentionTest, AFileThatAnUpgradeHasLeftAheadIsListed) {
+  logs_.files_ahead = {{logs_.spec.members.back(), "opensearch:2.17.1", "2.19.4"}};
+  EXPECT_EQ(Kinds(), "") << "the owner has prepared an upgrade";
+  logs_.tried_versions = {"2.19.4"};
+  ASSERT_EQ(Kinds(), "cluster_file_upgrade");
+  EXPECT_THAT(First().reason(), HasSubstr("would upgrade s on h3 to 2.19.4"));
+  SetRollout("ROLLING");
+  EXPECT_EQ(Kinds(), "");
+}
+
+}  // namespace
+}  // namespace drover::attention
