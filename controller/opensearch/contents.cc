@@ -95,6 +95,7 @@ void ReadMetadata(RestClient& client, rollout::ClusterContents* contents) {
     return;
   }
   contents->metadata = ParseMetadata(At(*state, {"metadata"}));
+  ReadWriteIndexes(client, At(*state, {"metadata"}), &contents->write_indexes);
   for (const nlohmann::json& one : At(*state, {"metadata", "index-graveyard", "tombstones"})) {
     contents->deleted_indices[Text(At(one, {"index", "index_name"}))] =
         FromUnixMillis(Integer(At(one, {"delete_date_in_millis"})));
@@ -118,6 +119,23 @@ rollout::InventorySection ParseMetadata(const nlohmann::json& metadata) {
     }
   }
   return section;
+}
+
+std::map<std::string, std::string> WriteIndexesOfAliases(const nlohmann::json& holders) {
+  std::map<std::string, int> counts;
+  for (const nlohmann::json& holder : holders) {
+    for (const auto& alias : At(holder, {"aliases"}).items()) ++counts[alias.key()];
+  }
+  std::map<std::string, std::string> indexes;
+  for (const auto& [index, holder] : holders.items()) {
+    for (const auto& [alias, entry] : At(holder, {"aliases"}).items()) {
+      std::string& write_index = indexes[alias];
+      // Unless it says otherwise, an only index is written.
+      const nlohmann::json& flag = At(entry, {"is_write_index"});
+      if (flag.is_null() ? counts[alias] == 1 : Truth(flag)) write_index = index;
+    }
+  }
+  return indexes;
 }
 
 rollout::ClusterContents ReadContents(RestClient& client, bool count) {

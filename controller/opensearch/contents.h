@@ -14,6 +14,9 @@ rollout::InventorySection ParseMetadata(const nlohmann::json& metadata);
 // See ClusterApi::ReadContents.
 rollout::ClusterContents ReadContents(RestClient& client, bool count);
 
+// Alias → its write index, or an empty text. `holders` is an answer of GET /_alias.
+std::map<std::string, std::string> WriteIndexesOfAliases(const nlohmann::json& holders);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_CONTENTS_H_

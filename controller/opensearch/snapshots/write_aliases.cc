@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "controller/opensearch/contents.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 
@@ -31,15 +32,6 @@ std::map<std::string, std::string> RolloversSince(const json& state, Time since)
     }
   }
   return indexes;
-}
-
-// `holders` is the answer of GET /_alias/ALIAS. Unless it says otherwise, an only index is written.
-bool HasWriteIndex(const json& holders, const std::string& alias) {
-  return std::any_of(holders.begin(), holders.end(), [&](const json& holder) {
-    const json& entry = At(holder, {"aliases", alias.c_str()});
-    const json& flag = At(entry, {"is_write_index"});
-    return flag.is_null() ? entry.is_object() && holders.size() == 1 : Truth(flag);
-  });
 }
 
 // The index may be read-only, or due for deletion, so it does not stay the write index.
@@ -80,7 +72,7 @@ StatusOr<std::vector<std::string>> RestoreWriteAliases(RestClient& client, Time 
     const RestRequest request{.path = "/_alias/" + Escape(alias) + "?expand_wildcards=all"};
     DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
     DROVER_ASSIGN_OR_RETURN(const json holders, SuccessJson(request, answer, kNotFound));
-    if (HasWriteIndex(holders, alias)) continue;
+    if (!WriteIndexesOfAliases(holders)[alias].empty()) continue;
     Status status = RepeatRollover(client, alias, index,
                                    At(holders, {index.c_str(), "aliases", alias.c_str()}));
     if (status.code() == StatusCode::kUnavailable) return status;

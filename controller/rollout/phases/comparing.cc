@@ -88,10 +88,11 @@ bool RenewsInventory(const Engine& e) {
 }
 
 void RenewInventory(Engine& e, const World& world) {
+  NoteWrittenIndexes(e, world);
   Inventory before = *e.r().inventory;
   Inventory inventory = TakeInventory(e.plan().spec, world);
   for (const auto& [name, section] : before.sections) {
-    if (name == kSettingSection || name.starts_with(kServiceSections)) {
+    if (name == kSettingSection || name == kWriteSection || name.starts_with(kServiceSections)) {
       inventory.sections[name] = section;
     }
   }
@@ -167,7 +168,8 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
   std::map<std::string, std::vector<std::string>> unread;  // sections, by the reason
   for (const auto& [name, section] : now.sections) {
     const bool is_copied = name == kIndexSection || name == kMetadataSection;
-    if (name == kSettingSection || (is_copied && WasCopiedTo(e.r()))) continue;
+    if (name == kSettingSection || name == kWriteSection || (is_copied && WasCopiedTo(e.r())))
+      continue;
     const SectionChanges changes = CompareSection(name, before, now);
     AppendAll(changes.missing, &missing);
     AppendAll(changes.changed, &changed);
@@ -261,6 +263,25 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
     lines.push_back("documents in the indexes that " + WhoDeletes(world) +
                     " deleted: " + std::to_string(deleted));
   return lines;
+}
+
+void ReportRefusedWrites(Engine& e, const World& world) {
+  const Inventory now = TakeInventory(e.plan().spec, world);
+  // A rollback may have found the cluster down.
+  Inventory before = e.r().inventory ? *e.r().inventory : Inventory();
+  if (!before.sections[kWriteSection].error.empty()) before = ExpectedInventory(e.r());
+  if (before.sections[kWriteSection].objects.empty() &&
+      before.sections[kWriteSection].error.empty())
+    return;
+  const SectionChanges changes = CompareSection(kWriteSection, before, now);
+  if (!changes.error.empty() && world.contents.metadata.error.empty() &&
+      before.sections[kMetadataSection].error.empty())
+    e.r().outcome.push_back("not checked: whether aliases still take writes: " + changes.error);
+  for (const std::string& name : changes.changed) {
+    if (!before.sections[kWriteSection].objects[name].empty()) continue;
+    e.r().stack.problems.push_back({name + " took writes before the rollout, but not at its end: " +
+                                    now.sections.at(kWriteSection).objects.at(name)});
+  }
 }
 
 void ReportEmptiedCluster(Engine& e, const World& world) {

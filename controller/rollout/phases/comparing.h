@@ -27,6 +27,8 @@ std::vector<std::string> CompareContents(Engine& e, const World& world);
 std::vector<std::string> CompareDocuments(Engine& e, const World& world);
 // Adds a problem if clients have deleted all user indexes. To delete some of them is routine.
 void ReportEmptiedCluster(Engine& e, const World& world);
+// A problem for each alias or data stream that no longer takes writes.
+void ReportRefusedWrites(Engine& e, const World& world);
 
 // True while a rollback has repositories to register or indexes to close.
 bool RestoresMetadata(Engine& e);

@@ -312,6 +312,9 @@ void ReportComparison(Engine& e, const World& world) {
   ReportStack(e, world);
   ReportLeftToOwner(e, world);
   ReportEmptiedCluster(e, world);
+  ReportRefusedWrites(e, world);
+  // A rollback has replaced the data that the inventory has marked.
+  if (!e.plan().undo) NoteWrittenIndexes(e, world);
   ReportHealth(e, world);
 }
 

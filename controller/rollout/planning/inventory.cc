@@ -31,6 +31,29 @@ InventorySection ListSettings(const ClusterObservation& cluster) {
   return section;
 }
 
+std::string WhyWritesAreRefused(const std::string& name, const ClusterObservation& cluster) {
+  if (name.empty()) {
+    return "it has no write index. If a job has failed to move it to a new index, run that job "
+           "again; otherwise set is_write_index with POST _aliases";
+  }
+  const auto index = std::ranges::find(cluster.indices, name, &IndexView::name);
+  if (index == cluster.indices.end()) return "";  // it has just rolled over
+  if (!index->open)
+    return "its write index " + name + " is closed. To open it: POST " + name + "/_open";
+  for (const std::string block : {"index.blocks.write", "index.blocks.read_only"}) {
+    const auto value = index->settings.find(block);
+    if (value != index->settings.end() && value->second == "true")
+      return "its write index " + name + " has " + block + ". Remove that block, or roll it over";
+  }
+  return "";
+}
+
+InventorySection ListRefusedWrites(const World& world) {
+  InventorySection section = world.contents.write_indexes;
+  for (auto& [name, state] : section.objects) state = WhyWritesAreRefused(state, world.cluster);
+  return section;
+}
+
 // The state of a plugin is the number of nodes that lack it: names and IDs of nodes can change.
 InventorySection ListPlugins(const ClusterObservation& cluster) {
   std::map<std::string, size_t> nodes_with;
@@ -135,7 +158,8 @@ Inventory TakeInventory(const ClusterSpec& spec, const World& world) {
   inventory.sections = {{kIndexSection, ListIndices(world.cluster)},
                         {kMetadataSection, world.contents.metadata},
                         {kPluginSection, ListPlugins(world.cluster)},
-                        {kSettingSection, ListSettings(world.cluster)}};
+                        {kSettingSection, ListSettings(world.cluster)},
+                        {kWriteSection, ListRefusedWrites(world)}};
   ListRepositories(world.contents, &inventory);
   if (!world.cluster_error.empty()) {
     for (auto& [name, section] : inventory.sections) section = {{}, "the cluster did not answer"};

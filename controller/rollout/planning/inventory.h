@@ -28,6 +28,8 @@ inline constexpr char kMetadataSection[] = "metadata";
 inline constexpr char kPluginSection[] = "plugins";
 inline constexpr char kRepositorySection[] = "repositories";
 inline constexpr char kSettingSection[] = "settings";
+// Aliases and data streams → why they refuse writes; empty if they take them.
+inline constexpr char kWriteSection[] = "write indexes";
 inline constexpr char kServiceSections[] = "services on ";  // followed by a host
 
 // Stands for the value of a repository setting that holds a secret.
@@ -89,6 +91,8 @@ struct ClusterContents {
   std::map<std::string, uint64_t> documents = {};
   std::map<std::string, Time> deleted_indices = {};  // the cluster's index graveyard
   WriteMarks marks = {};
+  // "alias NAME" or "data stream NAME" → its write index; empty if it has none.
+  InventorySection write_indexes = {};
 };
 
 struct World;
