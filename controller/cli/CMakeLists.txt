@@ -14,7 +14,7 @@ drover_room(drover_cli
     commands/clusters/rehearse.cc search_file.cc
     render/campaign.cc render/checks.cc render/event.cc render/format.cc render/line.cc render/listings.cc
     render/member_grid.cc render/operators.cc render/outlook.cc render/plan.cc render/rehearsal.cc render/rollout.cc
-    render/attention.cc render/drain.cc render/setup.cc render/status.cc render/table.cc render/text.cc
+    render/attention.cc render/downtime.cc render/drain.cc render/setup.cc render/status.cc render/table.cc render/text.cc
     render/service_names.cc render/short/short_ending.cc render/short/short_plan.cc render/short/step_log.cc
     commands/rollouts/follow_route.cc commands/rollouts/rollback.cc commands/rollouts/keep_writes.cc render/kept_writes.cc help.cc
     commands/rollouts/repair.cc render/repair.cc local/stopped_project.cc

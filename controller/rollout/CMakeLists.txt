@@ -81,6 +81,7 @@ drover_room(drover_rollout
     phases/closing.cc
     phases/companions.cc
     phases/comparing.cc
+    phases/downtime.cc
     control.cc
     drain/drain_peers.cc
     drain/draining.cc

@@ -249,10 +249,17 @@ struct Prospects {
   std::map<std::string, std::string> skip_obstacles;
 };
 
+struct Downtime {
+  std::optional<Time> from = std::nullopt;  // not known if the rollout has found the cluster down
+  std::optional<Time> until = std::nullopt;
+};
+
 struct OutcomeSummary {
   std::vector<std::string> routine;   // lines of the outcome that only confirm the plan
   std::optional<uint64_t> documents;  // set if every open index has as many as expected
   int indexes = 0;
+  std::optional<Downtime> downtime;          // the latest
+  std::vector<std::string> written_indexes;  // by clients, in a rollout with downtime
 };
 
 struct Rollout {

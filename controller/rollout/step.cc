@@ -14,6 +14,7 @@
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/phases/interrupting.h"
 #include "controller/rollout/phases/snapshotting.h"
 #include "controller/rollout/phases/stack.h"
@@ -170,6 +171,7 @@ struct Dispatch {
     SayDeviations(e, o->member, event.end);
     const bool operates = std::holds_alternative<StopService>(start->order.verb) ||
                           std::holds_alternative<UpService>(start->order.verb);
+    if (operates && CausesDowntime(e, o->member)) e.r().cleanup.LosesTransient();
     if (operates && event.end.state == OperationState::kSucceeded) {
       e.member(o->member).operated_at = event.end.ended_at;
       const auto* up = std::get_if<UpService>(&start->order.verb);

@@ -169,23 +169,22 @@ TEST(ShortScreens, AnEndingGivesTheDowntimeOfADataMoveToo) {
     state: ROLLOUT_STATE_SUCCEEDED
     strategy: STRATEGY_FULL
     to_version: "2.19.4"
-    members {
-      cells {
-        column: COLUMN_STOP
-        started_at { seconds: 100 }
-      }
-      cells {
-        column: COLUMN_RECOVER
+    summary {
+      downtime {
+        began_at { seconds: 100 }
         ended_at { seconds: 129 }
+        written_indexes: "logs"
       }
     })pb");
   const auto ending = [&rollout] {
-    return cli::Print(cli::RenderShortEnding(rollout, nullptr, ".", At(200), true, Millis(40'200)),
+    return cli::Print(cli::RenderShortEnding(rollout, nullptr, ".", At(200), Millis(40'200)),
                       At(200));
   };
-  EXPECT_THAT(ending(),
-              HasSubstr("Search was down for 29 s. Before that, the data move caused 41 s"));
+  EXPECT_THAT(ending(), HasSubstr("Search was down for 29 s, from 1970-01-01 00:01:40Z to "
+                                  "1970-01-01 00:02:09Z. Before that, the data move caused 41 s"));
+  EXPECT_THAT(ending(), HasSubstr("Clients were writing to logs. Those that do not retry"));
   rollout.set_repair(true);
+  rollout.clear_summary();
   EXPECT_THAT(ending(), HasSubstr("Search is up, on 2.19.4. The data move caused 41 s"));
 }
 

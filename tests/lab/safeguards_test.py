@@ -95,7 +95,7 @@ class SafeguardCase(SingleHostCase):
         registry.tag(NEW, "opensearch", "late")
         self.expect(self.type_hint(output, r"upgrade \S+ --to .*", "--continue", "--yes"), 0)
         replayed = self.expect(self.drover("--local", "rollout", "watch", self.rollout()["id"]), 0, "Upgraded to")
-        self.assertNotIn("was down for", replayed)
+        self.assertRegex(replayed, r"was down for \d+ s, from")
         self.assert_cluster(NEW, nodes)
 
 

@@ -216,7 +216,8 @@ class ScreensTest(SingleHostCase):
 
     def assert_in_manual(self, screen, page):
         def words(text):
-            return " ".join(re.sub(r"(\d+ min )?\d+ s\b|\d+ passed|\d{4}-\S+Z|\b[0-9a-f]{8}\b", "VARIES", text).split())
+            varies = r"(\d+ min )?\d+ s\b|\d+ passed|\d{4}-\S+Z|(\d{4}-\S+\s)?[\d:]{8}Z|\b[0-9a-f]{8}\b"
+            return " ".join(re.sub(varies, "VARIES", text).split())
         self.assertIn(words(screen), words((settings.SOURCE.parents[1] / page).read_text()), f"update {page}")
 
     def test_an_upgrade_and_a_rollback_print_what_the_manual_shows(self):

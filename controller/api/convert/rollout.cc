@@ -277,6 +277,13 @@ void OutcomeToProto(const rollout::Rollout& rollout, pb::Rollout* out) {
   }
   if (rollout.summary.documents) summary.set_documents(*rollout.summary.documents);
   summary.set_indexes(Count(rollout.summary.indexes));
+  if (const auto& down = rollout.summary.downtime) {
+    pb::Downtime& downtime = *summary.mutable_downtime();
+    if (down->from) *downtime.mutable_began_at() = ToTimestamp(*down->from);
+    if (down->until) *downtime.mutable_ended_at() = ToTimestamp(*down->until);
+    for (const std::string& index : rollout.summary.written_indexes)
+      downtime.add_written_indexes(index);
+  }
 }
 
 }  // namespace

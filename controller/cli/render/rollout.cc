@@ -7,6 +7,7 @@
 
 #include "common/base/words.h"
 #include "controller/cli/render/checks.h"
+#include "controller/cli/render/downtime.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/member_grid.h"
@@ -241,6 +242,9 @@ Lines Outcome(const v1::Rollout& rollout, const View& view) {
   Lines out;
   const Tone tone = rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ? Tone::kGood : Tone::kPlain;
   for (const std::string& text : rollout.outcome()) AppendWrapped(out, text, 0, tone, view);
+  for (const std::string& text : {DowntimeTimes(rollout, view.now), MissedWrites(rollout)}) {
+    if (!text.empty()) AppendWrapped(out, text, 0, Tone::kPlain, view);
+  }
   for (const v1::StackProblem& problem : rollout.problems()) {
     AppendWrapped(out, "problem: " + problem.text(), 0, Tone::kWarn, view);
     if (!problem.command().empty()) AppendWrapped(out, problem.command(), 2, Tone::kBold, view);

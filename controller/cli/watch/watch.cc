@@ -132,12 +132,6 @@ class RolloutWatch {
     if (message.has_rollout()) rollout_.Swap(message.mutable_rollout());
     if (!rollout_.id().empty() && !HasEnded(rollout_.state())) session_.NameByCluster(rollout_);
     output_.Take(message.events());
-    for (const v1::Event& event : message.events()) {
-      const auto from = event.fields().find("from");
-      if (event.kind() != "rollout.state" || from == event.fields().end()) continue;
-      if (from->second == "CHECKING") without_pause_ = true;
-      if (from->second == "RESTORING") without_pause_ = false;
-    }
     if (HasEnded(rollout_.state())) return true;
     return !options_.through_pauses &&
            (rollout_.state() == v1::ROLLOUT_STATE_PAUSED || AwaitsStoppedCluster());
@@ -186,9 +180,8 @@ class RolloutWatch {
     }
     if (is_short_) {
       session_.SayLines({Line()});
-      session_.SayLines(RenderShortEnding(rollout_, cluster,
-                                          view.in_fleet ? "" : session_.local()->path, view,
-                                          without_pause_, DowntimeOfMove()));
+      session_.SayLines(RenderShortEnding(
+          rollout_, cluster, view.in_fleet ? "" : session_.local()->path, view, DowntimeOfMove()));
       return ExitOf(rollout_);
     }
     if (!output_.has_screen()) {
@@ -205,7 +198,6 @@ class RolloutWatch {
   Session& session_;
   const WatchOptions options_;
   const bool is_short_;
-  bool without_pause_ = false;  // stays false if the first events were skipped
   v1::Rollout rollout_;
   bool has_stopped_ = false;  // before its target
   bool login_is_refused_ = false;

@@ -14,6 +14,7 @@
 #include "controller/rollout/node/goals.h"
 #include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/cleanup.h"
+#include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/rollback/closed_start.h"
@@ -130,6 +131,7 @@ void GoOn(Engine& e, const std::vector<int>& batch, const World& world) {
     }
   }
   NoteOperationsBeforeStop(e, world);
+  BeginDowntime(e, world);
 }
 
 bool MayBegin(const Engine& e, int i) {

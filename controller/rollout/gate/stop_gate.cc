@@ -17,6 +17,7 @@
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/node/goals.h"
+#include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/phases/snapshotting.h"
 #include "controller/rollout/planning/versions/releases.h"
@@ -256,6 +257,7 @@ void OnGate(Engine& e, const World& world, bool first_pass) {
     PlanNodeExclusion(e, gate);
   }
   for (const int i : gate.batch) e.EnterStep(i, next);
+  BeginDowntime(e, world);
 }
 
 }  // namespace drover::rollout

@@ -9,6 +9,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/gate/majors.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/repair/restored_backup.h"

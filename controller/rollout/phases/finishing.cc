@@ -22,6 +22,7 @@
 #include "controller/rollout/node/goals.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/phases/snapshotting.h"
 #include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/gates.h"

@@ -14,6 +14,7 @@
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/shard_copies.h"
@@ -102,6 +103,7 @@ void FinishBatch(Engine& e, const std::vector<int>& batch) {
   if (BeginsVerification(e, batch)) return;
   for (int i : batch) {
     e.EndCell(i, Cell::kRecover);
+    EndDowntime(e, i);
     e.EnterStep(i, MemberStep::kDone);
     e.member(i).failure.reset();
   }

@@ -15,6 +15,7 @@
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/kept.h"
 #include "controller/rollout/node/volumes.h"
+#include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/unmoved_data.h"
@@ -378,6 +379,7 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
       m.restoring.awaited = false;
       m.node.FoundRunning();
       m.version = node->version;
+      EndDowntime(e, i);
       m.restoring.fate = planned.name + " was started again and runs " + node->version;
       if (e.plan().ChangesImages() && !m.NewImageRan()) {
         m.restoring.fate += m.return_step == ReturnStep::kRestored || e.plan().undo

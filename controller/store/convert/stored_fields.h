@@ -186,11 +186,13 @@ DROVER_STORED(rollout::ReturnState, obstacle, kept, edited_files, repetitions)
 DROVER_STORED(rollout::StackProblem, text, command, host, project, service)
 DROVER_STORED(rollout::StackState, started, waiting_since, problems)
 DROVER_STORED(rollout::Prospects, rollback_tier, skip_obstacles)
-DROVER_STORED(rollout::OutcomeSummary, routine, documents, indexes)
+DROVER_STORED(rollout::Downtime, from, until)
+DROVER_STORED(rollout::OutcomeSummary, routine, documents, indexes, downtime, written_indexes)
 DROVER_STORED(rollout::DrainState, stage, gate_passed_at, confirmed_at, drained_at, until,
               had_map_count, host_problem, action, action_result, boot_id)
 DROVER_STORED(rollout::RefillState, repository_registered, restored_groups, awaits_primaries)
-DROVER_STORED(rollout::PendingCleanup, settings_, exclusions_, stopped_policies_, policies_stopped_)
+DROVER_STORED(rollout::PendingCleanup, settings_, exclusions_, stopped_policies_, policies_stopped_,
+              transient_, transient_lost_)
 DROVER_STORED(rollout::MemberHooks, stage, next, failures, refusals, operation, not_before)
 DROVER_STORED(rollout::PendingUndo, hook, key, node, node_id, host, project, service, due_since,
               serving, next_try, left_out, unverified, error, output)

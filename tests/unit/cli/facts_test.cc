@@ -30,7 +30,7 @@ class FactsTest : public ::testing::Test {
   }
 
   std::string Ending() const {
-    return Print(RenderShortEnding(rollout_, &cluster_, "", view_, false), view_);
+    return Print(RenderShortEnding(rollout_, &cluster_, "", view_), view_);
   }
 
   v1::Rollout rollout_;

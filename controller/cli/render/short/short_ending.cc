@@ -9,6 +9,7 @@
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/cli/render/checks.h"
+#include "controller/cli/render/downtime.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/service_names.h"
@@ -34,27 +35,6 @@ std::string WithCommas(uint64_t number) {
   return text;
 }
 
-// From the first stop until every node has opened its shards.
-std::optional<Millis> DowntimeOf(const v1::Rollout& rollout) {
-  // A rollback or a repair may have found the cluster down.
-  if (rollout.strategy() != v1::STRATEGY_FULL || !rollout.undoes().empty() || rollout.repair())
-    return std::nullopt;
-  std::optional<Time> first;
-  for (const v1::MemberProgress& member : rollout.members()) {
-    for (const v1::Cell& cell : member.cells()) {
-      if (cell.column() == v1::COLUMN_STOP && cell.has_started_at()) {
-        first = std::min(first.value_or(Time::max()), ToTime(cell.started_at()));
-      }
-    }
-  }
-  const std::optional<Time> last = RecoveredAt(rollout);
-  return first && last ? std::optional(Span(*first, *last)) : std::nullopt;
-}
-
-std::string InWholeSeconds(Millis span) {
-  return Brief(std::chrono::ceil<std::chrono::seconds>(span));
-}
-
 std::string WhatWasDone(const v1::Rollout& rollout) {
   const std::string& version = rollout.to_version();
   switch (TypeOf(rollout)) {
@@ -78,13 +58,11 @@ std::string WhatWasDone(const v1::Rollout& rollout) {
   return "Restarted";
 }
 
-std::string SuccessInWords(const v1::Rollout& rollout, bool without_pause,
+std::string SuccessInWords(const v1::Rollout& rollout, Time now,
                            std::optional<Millis> move_downtime) {
   std::string text = WhatWasDone(rollout);
   text += rollout.problems().empty() ? "." : ", but not everything works.";
-  if (const std::optional<Millis> down = DowntimeOf(rollout); down && without_pause) {
-    text += " Search was down for " + InWholeSeconds(*down) + ".";
-  }
+  if (const std::string down = DowntimeTimes(rollout, now); !down.empty()) text += " " + down;
   if (move_downtime) {
     text += (rollout.repair() ? " The data move caused " : " Before that, the data move caused ") +
             InWholeSeconds(*move_downtime) + " of downtime.";
@@ -265,13 +243,13 @@ std::optional<Time> RecoveredAt(const v1::Rollout& rollout) {
 }
 
 Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
-                        const std::string& path, const View& given, bool without_pause,
+                        const std::string& path, const View& given,
                         std::optional<Millis> move_downtime) {
   const View view = WithServiceNames(given, rollout.members());
   Lines out;
   if (HasReachedTarget(rollout)) {
     const Tone tone = rollout.problems().empty() ? Tone::kGood : Tone::kWarn;
-    AppendWrapped(out, SuccessInWords(rollout, without_pause, move_downtime), 0, tone, view);
+    AppendWrapped(out, SuccessInWords(rollout, view.now, move_downtime), 0, tone, view);
   } else {
     const std::string subject = view.in_fleet ? rollout.cluster() : "Search";
     if (IsOnlySlow(rollout, cluster, view.now)) {
@@ -281,7 +259,11 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
       out = RenderWhetherUp(subject, cluster, view);
     }
     AppendCause(out, rollout, view);
+    if (const std::string down = DowntimeTimes(rollout, view.now); !down.empty())
+      AppendWrapped(out, down, 0, Tone::kPlain, view);
   }
+  if (const std::string missed = MissedWrites(rollout); !missed.empty())
+    AppendWrapped(out, missed, 2, Tone::kWarn, view);
   for (const v1::StackProblem& problem : rollout.problems()) {
     AppendWrapped(out, problem.text(), 2, Tone::kWarn, view);
   }

@@ -19,10 +19,9 @@ std::optional<Time> RecoveredAt(const v1::Rollout& rollout);
 
 // `cluster` is not read after a success.
 // `path` is the project's as the user typed it, if this is its newest rollout; otherwise empty.
-// The times of the steps give the downtime only if the rollout is known to have run
-// `without_pause`. `move_downtime` is that of a data move by the same command.
+// `move_downtime` is that of a data move by the same command.
 Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
-                        const std::string& path, const View& view, bool without_pause = false,
+                        const std::string& path, const View& view,
                         std::optional<Millis> move_downtime = {});
 
 // Each command with its purpose and its cost.

@@ -7,10 +7,15 @@
 
 namespace drover::rollout {
 
-std::string BackingIndexChoices(const std::string& index) {
+std::string DataStreamOrIndex(const std::string& index) {
   constexpr std::string_view kBacking = ".ds-";
-  if (!index.starts_with(kBacking)) return "";
-  const std::string stream = index.substr(kBacking.size(), index.rfind('-') - kBacking.size());
+  if (!index.starts_with(kBacking)) return index;
+  return index.substr(kBacking.size(), index.rfind('-') - kBacking.size());
+}
+
+std::string BackingIndexChoices(const std::string& index) {
+  const std::string stream = DataStreamOrIndex(index);
+  if (stream == index) return "";
   return index + " belongs to the data stream " + stream + ": if it is the write index, POST " +
          UrlWord(stream) + "/_rollover; to keep its documents, POST _reindex " +
          R"({"source": {"index": )" + JsonString(index) + R"(}, "dest": {"index": )" +

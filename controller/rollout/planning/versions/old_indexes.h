@@ -7,6 +7,9 @@
 
 namespace drover::rollout {
 
+// The data stream of a backing index; any other index is its own.
+std::string DataStreamOrIndex(const std::string& index);
+
 // The choices for a data stream's backing index, with their requests; empty for any other index.
 std::string BackingIndexChoices(const std::string& index);
 

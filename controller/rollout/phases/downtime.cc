@@ -1,0 +1,72 @@
+#include "controller/rollout/phases/downtime.h"
+
+#include <algorithm>
+
+#include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
+#include "controller/rollout/planning/versions/old_indexes.h"
+#include "controller/rollout/rollback/closed_start.h"
+#include "controller/rollout/rollback/lost_writes.h"
+
+namespace drover::rollout {
+namespace {
+
+// Drover stores no secret, so such a setting is reported as missing.
+SettingTexts TransientSettingsToKeep(const ClusterObservation& cluster) {
+  SettingTexts settings = WithoutSecrets(cluster.transient_settings);
+  std::erase_if(settings, [](const auto& one) {
+    return one.second == kOmittedSecret ||
+           (IsWriteHoldSetting(one.first) && one.second == WriteHoldValue(one.first));
+  });
+  return settings;
+}
+
+}  // namespace
+
+bool CausesDowntime(const Engine& e, int slot) {
+  return slot >= 0 && !e.IsCompanion(slot) && !e.plan().OfService() &&
+         (e.plan().StopsAll() || TakesClusterDown(e.plan(), slot));
+}
+
+void BeginDowntime(Engine& e, const World& world) {
+  const auto stops = [&e](int i) {
+    return CausesDowntime(e, i) && e.member(i).step == MemberStep::kStop;
+  };
+  if (std::ranges::none_of(e.Batch(), stops)) return;
+  const bool answers = world.cluster_error.empty();
+  if (answers) e.r().cleanup.RecordTransient(TransientSettingsToKeep(world.cluster));
+  std::optional<Downtime>& downtime = e.r().summary.downtime;
+  if (answers && !IsClosed(e.r())) {
+    // A repair starts only the nodes that are down.
+    if (!e.plan().request.repair) downtime = Downtime{.from = e.now()};
+  } else if (!downtime || downtime->until) {
+    downtime = Downtime();
+  }
+}
+
+void EndDowntime(Engine& e, int slot) {
+  std::optional<Downtime>& downtime = e.r().summary.downtime;
+  if (downtime && CausesDowntime(e, slot) && !e.member(slot).closed) downtime->until = e.now();
+}
+
+void NoteWrittenIndexes(Engine& e, const World& world) {
+  if (!e.plan().HasDowntime() || !e.r().inventory || !e.r().inventory->marks.is_read) return;
+  const WriteMarks& before = e.r().inventory->marks;
+  std::vector<std::string>& written = e.r().summary.written_indexes;
+  for (const auto& [name, index] : world.contents.marks.indexes) {
+    const std::string target = DataStreamOrIndex(name);
+    if (!IsUserIndex(name) || IsHousekeepingIndex(name) || std::ranges::count(written, target) > 0)
+      continue;
+    for (size_t shard = 0; shard < index.shards.size(); ++shard) {
+      const ShardMark earlier = before.Of(name, shard);
+      // A shard that was not started has no mark.
+      if (earlier.history.empty() && earlier.operations == 0 && before.indexes.contains(name))
+        continue;
+      if (index.shards[shard].operations <= earlier.operations) continue;
+      written.push_back(target);
+      break;
+    }
+  }
+}
+
+}  // namespace drover::rollout
