@@ -114,6 +114,7 @@ Status LiveCoordinator::CompleteTakeover(rollout::PlanRequest* request) {
   rollout::Takeover& takeover = request->takeover.emplace();
   takeover.rollout = open.id.str();
   takeover.settings = open.cleanup.SettingsToRestore();
+  takeover.transient = open.cleanup.LostTransient();
   if (open.cleanup.policies_stopped()) takeover.policies = open.cleanup.policies();
   for (const rollout::VotingExclusion& exclusion : open.cleanup.exclusions()) {
     if (exclusion.set) takeover.exclusions.push_back(exclusion.node);

@@ -287,6 +287,10 @@ struct LiveEffects::Performer {
         });
   }
   void operator()(const rollout::PutSettings& put) {
+    if (!put.transient.empty())
+      return CallForNames([put](opensearch::ClusterApi& api) {
+        return api.RestoreTransientSettings(put.transient);
+      });
     Call([kinds = rollout::ByKind(put.persistent)](opensearch::ClusterApi& api) {
       return api.PutSettings(kinds.persistent, kinds.transient);
     });

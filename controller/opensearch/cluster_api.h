@@ -113,6 +113,11 @@ class ClusterApi {
 
   // Changes settings and reads them back; FAILED_PRECONDITION where they do not read back as put.
   virtual Status PutSettings(const SettingChanges& persistent, const SettingChanges& transient) = 0;
+  // Sets those that the cluster accepts, and returns a sentence for each refusal.
+  virtual StatusOr<std::vector<std::string>> RestoreTransientSettings(
+      const std::map<std::string, std::string>& /*settings*/) {
+    return Unimplemented("this cluster has no transient settings");
+  }
 
   // Takes away the settings that a newer version has archived, and names them; none is no error.
   virtual StatusOr<std::vector<std::string>> ClearArchivedSettings() = 0;

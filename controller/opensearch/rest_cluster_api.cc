@@ -135,6 +135,10 @@ class RestClusterApi final : public ClusterApi {
   Status PutSettings(const SettingChanges& persistent, const SettingChanges& transient) override {
     return opensearch::PutSettings(client_, persistent, transient);
   }
+  StatusOr<std::vector<std::string>> RestoreTransientSettings(
+      const std::map<std::string, std::string>& settings) override {
+    return opensearch::RestoreTransientSettings(client_, settings);
+  }
   StatusOr<std::vector<std::string>> ClearArchivedSettings() override {
     return opensearch::ClearArchivedSettings(client_);
   }

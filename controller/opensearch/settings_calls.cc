@@ -1,4 +1,5 @@
 #include "controller/opensearch/settings_calls.h"
+#include "common/base/words.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_cluster.h"
@@ -71,6 +72,33 @@ Status PutSettings(RestClient& client, const SettingChanges& persistent,
   if (problem.empty()) problem = Override(persistent, transient, settings.transient_settings);
   return problem.empty() ? OkStatus()
                          : FailedPrecondition("cluster " + client.spec().name + ": " + problem);
+}
+
+// In one request, because some are valid only together, such as the disk watermarks.
+StatusOr<std::vector<std::string>> RestoreTransientSettings(
+    RestClient& client, std::map<std::string, std::string> settings) {
+  constexpr long kBadRequest = 400;
+  std::vector<std::string> refusals;
+  while (!settings.empty()) {
+    const RestRequest request{.method = "PUT",
+                              .path = "/_cluster/settings",
+                              .body = Dump({{"transient", settings}}),
+                              .timeout = kSettingsTimeout};
+    DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
+    if (answer.status < kBadRequest) break;
+    const std::string reason = Text(At(ParseJson(answer.body), {"error", "reason"}));
+    if (answer.status != kBadRequest || reason.find("[archived.") != std::string::npos)
+      return FailureStatus(request, answer);
+    std::vector<std::string> named, all;
+    for (const auto& [name, value] : settings) {
+      all.push_back(name);
+      if (reason.find("[" + name + "]") != std::string::npos) named.push_back(name);
+    }
+    const std::vector<std::string>& rejected = named.empty() ? all : named;
+    refusals.push_back("not set again: transient " + ListInWords(rejected) + ": " + reason);
+    for (const std::string& name : rejected) settings.erase(name);
+  }
+  return refusals;
 }
 
 StatusOr<std::vector<std::string>> ClearArchivedSettings(RestClient& client) {

@@ -13,6 +13,8 @@ inline constexpr Millis kSettingsTimeout{40'000};  // the cluster's own limit is
 
 Status PutSettings(RestClient& client, const SettingChanges& persistent,
                    const SettingChanges& transient);
+StatusOr<std::vector<std::string>> RestoreTransientSettings(
+    RestClient& client, std::map<std::string, std::string> settings);
 StatusOr<std::vector<std::string>> ClearArchivedSettings(RestClient& client);
 
 }  // namespace drover::opensearch

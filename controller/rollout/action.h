@@ -23,6 +23,7 @@ using ActionId = OperationId;
 
 // Setting → value; no value: the default.
 using Settings = std::map<std::string, std::optional<std::string>>;
+using SettingTexts = std::map<std::string, std::string>;
 
 struct ObserveWorld {  // → Observed
   // Resolve the members' projects afresh as well; else only the cluster is looked at.
@@ -89,6 +90,8 @@ struct DeleteSnapshot {  // → CallEnded, with a sentence in `names` where some
 };
 struct PutSettings {    // → CallEnded
   Settings persistent;  // also those of the write hold of 0.1.0, which are transient
+  // Instead of those. CallEnded has a sentence in `names` for each that the cluster rejects.
+  SettingTexts transient = {};
   bool operator==(const PutSettings&) const = default;
 };
 // Takes away the settings that a newer version has archived: while there is one, every change of

@@ -310,7 +310,8 @@ std::vector<std::string> WhoRunsWhat(const Engine& e, const World& world);
 // settings.cc
 // Puts `wanted` and remembers in the same commit that it may differ from before. Where archived
 // settings are in the way they are taken away first; then it has to be called again.
-void PutRecorded(Engine& e, const std::string& step, const Settings& wanted);
+void PutRecorded(Engine& e, const std::string& step, const Settings& wanted,
+                 const SettingTexts& transient = {});
 // The value that a rollout gives to one of the settings that it records.
 std::string RollingValue(const Engine& e, const std::string& name);
 // That one, or the one that goes with an exclusion of nodes.

@@ -42,6 +42,7 @@ std::optional<Action> PendingCleanup::NextRequest() const {
   if (Settings original = SettingsToRestore(); !original.empty()) {
     return PutSettings{std::move(original)};
   }
+  if (transient_lost_) return PutSettings{.persistent = {}, .transient = transient_};
   if (HasExclusions()) return ClearVotingExclusions{};
   if (policies_stopped_) return StartPolicies{stopped_policies_};
   return std::nullopt;
@@ -54,6 +55,11 @@ void PendingCleanup::Record(RecordedSetting setting) {
 void PendingCleanup::RecordPolicies(std::vector<std::string> names, bool stopped) {
   policies_stopped_ = stopped && !names.empty();
   stopped_policies_ = std::move(names);
+}
+
+void PendingCleanup::RecordTransient(SettingTexts settings) {
+  settings.merge(LostTransient());
+  transient_ = std::move(settings);
 }
 
 void PendingCleanup::Changes(const std::string& name, const std::optional<std::string>& value) {
@@ -90,6 +96,7 @@ void PendingCleanup::Confirm(const Action& request) {
   }
   const auto* put = std::get_if<PutSettings>(&request);
   if (put == nullptr) return;
+  if (!put->transient.empty()) transient_lost_ = false;
   for (RecordedSetting& setting : settings_) {
     const auto value = put->persistent.find(setting.name);
     if (value == put->persistent.end() || value->second != setting.before) continue;

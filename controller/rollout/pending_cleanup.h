@@ -1,6 +1,6 @@
-// What a rollout has changed in the cluster and must undo, however it ends: settings, voting
-// exclusions and snapshot policies. A change is pending from before its request is sent until the
-// cluster confirms the request that undoes it.
+// What a rollout has changed in the cluster and must undo, however it ends: settings, lost
+// transient settings, voting exclusions and snapshot policies. A change is pending from before its
+// request is sent until the cluster confirms the request that undoes it.
 #ifndef DROVER_CONTROLLER_ROLLOUT_PENDING_CLEANUP_H_
 #define DROVER_CONTROLLER_ROLLOUT_PENDING_CLEANUP_H_
 
@@ -54,6 +54,8 @@ class PendingCleanup {
   const RecordedSetting* Find(const std::string& name) const;
   // The original values of the settings that may differ from them.
   Settings SettingsToRestore() const;
+  // The owner's transient settings, if the cluster has lost them.
+  SettingTexts LostTransient() const { return transient_lost_ ? transient_ : SettingTexts(); }
   bool HasExclusions() const;
   // Settings come first, then voting exclusions, then policies. No value: nothing is pending.
   std::optional<Action> NextRequest() const;
@@ -61,10 +63,14 @@ class PendingCleanup {
   // The first record of a setting stands: an original value is never replaced.
   void Record(RecordedSetting setting);
   void RecordPolicies(std::vector<std::string> names, bool stopped);
+  // Those that the cluster has now. Lost ones stay recorded.
+  void RecordTransient(SettingTexts settings);
 
   // Call these before the request is sent, or when its effect shows late.
   void Changes(const std::string& name, const std::optional<std::string>& value);
   void Excludes(const std::string& node);
+  // OpenSearch forgets them when all cluster managers stop.
+  void LosesTransient() { transient_lost_ = !transient_.empty(); }
   void StopsPolicies() { policies_stopped_ = !stopped_policies_.empty(); }
   // The request failed, and the caller sends it again.
   void RetriesStoppingPolicies() { policies_stopped_ = false; }
@@ -83,6 +89,8 @@ class PendingCleanup {
   std::vector<VotingExclusion> exclusions_;
   std::vector<std::string> stopped_policies_;
   bool policies_stopped_ = false;
+  SettingTexts transient_;
+  bool transient_lost_ = false;
 };
 
 }  // namespace drover::rollout

@@ -14,14 +14,15 @@ constexpr Millis kPutLands = Millis(30'000) + Millis(10'000);
 
 }  // namespace
 
-void PutRecorded(Engine& e, const std::string& step, const Settings& wanted) {
+void PutRecorded(Engine& e, const std::string& step, const Settings& wanted,
+                 const SettingTexts& transient) {
   // Until then every change would be refused.
   if (e.r().clear_archived) {
     e.Do(kOwnSlot, "archived", ClearArchived{});
     return;
   }
   for (const auto& [name, value] : wanted) e.r().cleanup.Changes(name, value);
-  e.Do(kOwnSlot, step, PutSettings{wanted});
+  e.Do(kOwnSlot, step, PutSettings{wanted, transient});
 }
 
 std::string RollingValue(const Engine& e, const std::string& name) {

@@ -278,7 +278,10 @@ struct Dispatch {
       e.Say("cluster.error", event.error, kOwnSlot, {{"action", o->id.str()}});
     }
     if (std::holds_alternative<ClearArchived>(o->action)) return OnArchivedCleared(e, event);
-    if (std::holds_alternative<PutSettings>(o->action)) NoteArchived(e, event.error);
+    if (std::holds_alternative<PutSettings>(o->action)) {
+      NoteArchived(e, event.error);
+      e.r().outcome.insert(e.r().outcome.end(), event.names.begin(), event.names.end());
+    }
     if (std::holds_alternative<RestoreMetadata>(o->action)) OnMetadataRestored(e, event);
     // In whatever state: one that was begun in PAUSED may end after a resume.
     if (event.error.empty()) e.r().cleanup.Confirm(o->action);
@@ -377,6 +380,8 @@ struct Dispatch {
 void Inherit(const Takeover& earlier, PendingCleanup* cleanup) {
   for (const auto& [name, before] : earlier.settings)
     cleanup->Record({name, before, std::nullopt, true});
+  cleanup->RecordTransient(earlier.transient);
+  cleanup->LosesTransient();
   for (const std::string& node : earlier.exclusions) cleanup->Excludes(node);
   if (!earlier.policies.empty()) cleanup->RecordPolicies(earlier.policies, true);
 }
@@ -391,7 +396,8 @@ Rollout NewRollout(std::shared_ptr<const Plan> plan, Time now) {
   rollout.checks = plan->checks;
   rollout.created_at = now;
   if (const auto& undo = plan->undo)
-    Inherit({undo->rollout, undo->settings, undo->policies, undo->exclusions}, &rollout.cleanup);
+    Inherit({undo->rollout, undo->settings, undo->policies, undo->exclusions, undo->transient},
+            &rollout.cleanup);
   if (plan->request.takeover) Inherit(*plan->request.takeover, &rollout.cleanup);
   rollout.plan = std::move(plan);
   return rollout;

@@ -83,21 +83,9 @@ std::vector<std::string> Calls(const std::vector<Leftover>& found) {
   return calls;
 }
 
-Finding JudgeTransient(const CheckInput& in) {
-  const ClusterObservation& cluster = in.world.cluster;
-  const bool all_stop = in.request.strategy == Strategy::kFull ||
-                        std::ranges::count_if(cluster.nodes, &NodeView::ManagerEligible) == 1;
-  if (!all_stop || cluster.transient_settings.empty())
-    return Pass("GET _cluster/settings: no setting would block a rollout");
-  std::vector<std::string> names;
-  for (const auto& [name, value] : cluster.transient_settings) names.push_back(name);
-  return Warn("transient settings are lost when all cluster managers stop: " + Join(names),
-              "to keep them, make them persistent with PUT _cluster/settings");
-}
-
 Finding RunP6(const CheckInput& in) {
   const std::vector<Leftover> found = FindLeftovers(in.world.cluster);
-  if (found.empty()) return JudgeTransient(in);
+  if (found.empty()) return Pass("GET _cluster/settings: no setting would block a rollout");
   std::vector<std::string> shown;
   for (const Leftover& left : found) {
     shown.push_back(left.kind + " " + left.name + "=" + left.value);

@@ -20,7 +20,7 @@ bool RequestCleanup(Engine& e) {
   const std::optional<Action> request = e.r().cleanup.NextRequest();
   if (!request) return false;
   if (const auto* put = std::get_if<PutSettings>(&*request)) {
-    PutRecorded(e, "restore", put->persistent);
+    PutRecorded(e, "restore", put->persistent, put->transient);
   } else {
     const bool of_policies = std::holds_alternative<StartPolicies>(*request);
     e.Do(kOwnSlot, of_policies ? "policies" : "clear-exclusions", *request);

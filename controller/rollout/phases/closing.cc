@@ -29,7 +29,8 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
     // A request whose answer was lost can take effect after the setting was restored.
     if (setting.ours && rollout.settle_until) settings[setting.name] = setting.before;
   }
-  const auto [persistent, transient] = ByKind(settings);
+  auto [persistent, transient] = ByKind(settings);
+  for (const auto& lost : rollout.cleanup.LostTransient()) transient.insert(lost);
   if (!persistent.empty()) requests.push_back(PutClusterSettings("persistent", persistent));
   if (!transient.empty()) requests.push_back(PutClusterSettings("transient", transient));
   if (rollout.cleanup.HasExclusions()) {

@@ -18,6 +18,7 @@ std::string Owed(const Rollout& rollout) {
   std::string owed;
   const auto add = [&owed](const std::string& what) { owed += (owed.empty() ? "" : ", ") + what; };
   for (const auto& [name, value] : rollout.cleanup.SettingsToRestore()) add(name);
+  for (const auto& [name, value] : rollout.cleanup.LostTransient()) add(name);
   if (rollout.cleanup.HasExclusions()) add("voting exclusions");
   if (rollout.cleanup.policies_stopped()) add("snapshot policies");
   return owed;

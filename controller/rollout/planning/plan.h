@@ -164,6 +164,7 @@ struct Takeover {
   std::string rollout;
   std::map<std::string, std::optional<std::string>> settings = {};  // the owner's values
   std::vector<std::string> policies = {}, exclusions = {};
+  std::map<std::string, std::string> transient = {};  // settings that the cluster has lost
   bool operator==(const Takeover&) const = default;
 };
 
@@ -277,6 +278,7 @@ struct Undo {
   bool attempt_has_served = false;  // clients may have written since an earlier attempt
   // If the backup has ISM's index: those that the cluster had when the plan was made.
   std::vector<std::string> present_indexes = {};
+  std::map<std::string, std::string> transient = {};  // as in Takeover
   bool operator==(const Undo&) const = default;
 };
 

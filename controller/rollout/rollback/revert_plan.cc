@@ -91,6 +91,7 @@ Undo ReversedUndo(const Rollout& rollback) {
                           : before.operations;
   undo.settings = rollback.cleanup.SettingsToRestore();
   undo.settings.insert(before.settings.begin(), before.settings.end());
+  undo.transient = rollback.cleanup.LostTransient();
   undo.policies = rollback.cleanup.policies();
   for (const VotingExclusion& one : rollback.cleanup.exclusions())
     undo.exclusions.push_back(one.node);

@@ -257,6 +257,7 @@ void AddDebts(const Rollout& undone, Undo* undo) {
       undo->settings[setting.name] = setting.before;
     }
   }
+  undo->transient = undone.cleanup.LostTransient();
   if (undo->tier != 1 || undone.cleanup.policies_stopped())
     undo->policies = undone.cleanup.policies();
 }

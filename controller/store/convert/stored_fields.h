@@ -63,7 +63,7 @@ DROVER_STORED(rollout::ClusterSpec, name, endpoints, tls, auth, snapshot, member
 DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, always,
               booted_before, campaign, earlier_snapshot, outage, hides_cluster)
 DROVER_STORED(rollout::BackupContents, inventory, settings, policies, images, is_copy)
-DROVER_STORED(rollout::Takeover, rollout, settings, policies, exclusions)
+DROVER_STORED(rollout::Takeover, rollout, settings, policies, exclusions, transient)
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
@@ -82,7 +82,7 @@ DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created
 DROVER_STORED(rollout::Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations,
               copies, restore, basis, start_uuid, expected, reverts, nothing_pending, first_attempt,
               documents_of_first_attempt, keeps_writes, has_writes, attempt_has_served,
-              present_indexes)
+              present_indexes, transient)
 DROVER_STORED(rollout::HopNeed, kind, text, names)
 DROVER_STORED(rollout::Hop, from, to, needs)
 DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings,
@@ -156,7 +156,7 @@ DROVER_STORED(rollout::StartOperation, order)
 DROVER_STORED(rollout::CancelOperation, host, operation)
 DROVER_STORED(rollout::TakeSnapshot, repository, name, parent)
 DROVER_STORED(rollout::DeleteSnapshot, repository, name, with_repository)
-DROVER_STORED(rollout::PutSettings, persistent)
+DROVER_STORED(rollout::PutSettings, persistent, transient)
 DROVER_STORED(rollout::Flush, times)
 DROVER_STORED(rollout::RetryFailedShards, only_unassigned)
 DROVER_STORED(rollout::RegisterRepository, name, type, settings)

@@ -137,5 +137,23 @@ TEST(Flush, IsFineWithConflictsAndPartialFailures) {
   EXPECT_EQ(ApiOf(SpecOf({server.url()}))->Flush().code(), StatusCode::kFailedPrecondition);
 }
 
+TEST(TransientSettingsTest, OnlyThoseThatTheClusterRejectsAreLeftOut) {
+  const HttpServer server([](const SeenRequest& seen) {
+    if (seen.body.find("gone") == std::string::npos) return Reply{200, "{}"};
+    return Reply{400, R"({"error":{"reason":"transient setting [a.gone], not recognized"}})"};
+  });
+  const auto refusals =
+      ApiOf(SpecOf({server.url()}))
+          ->RestoreTransientSettings({{"a.gone", "1"}, {"low", "9gb"}, {"high", "5gb"}});
+  ASSERT_TRUE(refusals.ok()) << refusals.status();
+  EXPECT_THAT(*refusals, ::testing::ElementsAre(HasSubstr("transient a.gone: ")));
+  EXPECT_EQ(server.requests().back().body, R"({"transient":{"high":"5gb","low":"9gb"}})");
+}
+
+TEST(TransientSettingsTest, AnyOtherRefusalIsAnError) {
+  const HttpServer server([](const SeenRequest&) { return Reply{403, "{}"}; });
+  EXPECT_FALSE(ApiOf(SpecOf({server.url()}))->RestoreTransientSettings({{"a", "1"}}).ok());
+}
+
 }  // namespace
 }  // namespace drover::opensearch

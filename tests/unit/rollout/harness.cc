@@ -167,6 +167,7 @@ World Harness::Now() const {
                                        : now.cluster.persistent_settings)
         .insert(setting);
   }
+  now.cluster.transient_settings.insert(transient.begin(), transient.end());
   now.cluster.voting_exclusions = exclusions;
   // The vote is with a node that is not excluded, where there is one.
   std::erase_if(now.cluster.last_committed_config, [&](const std::string& id) {
@@ -217,6 +218,7 @@ struct Model {
     size_t down = 0;
     for (const auto& [unused, member] : h.members) down += member.running ? 0 : 1;
     h.most_down = std::max(h.most_down, down);
+    if (!Answers()) h.transient.clear();
     return OperationEnded{action.id, end};
   }
   EventBody operator()(const CancelOperation&) { return TimerFired{}; }
@@ -240,6 +242,7 @@ struct Model {
     if (!h.archived.empty()) {
       return CallEnded{action.id, "400: unknown setting [" + *h.archived.begin() + "]"};
     }
+    h.transient.insert(put.transient.begin(), put.transient.end());
     for (const auto& [name, value] : put.persistent) {
       if (value) {
         h.settings[name] = *value;

@@ -63,6 +63,7 @@ class Harness {
   std::map<std::string, Member> members;     // by node name
   std::map<std::string, Member> companions;  // by their names
   std::map<std::string, std::string> settings;
+  SettingTexts transient;               // forgotten when every node is down
   std::vector<std::string> exclusions;  // from voting, by node name
   std::vector<Record> records;
   std::deque<Outstanding> actions;

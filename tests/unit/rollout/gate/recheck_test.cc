@@ -126,14 +126,6 @@ TEST(RecheckTest, ANodeThatWouldNotFindTheOthersIsNotStopped) {
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
 }
 
-TEST(TransientSettingsTest, ThePlanWarnsIfAllClusterManagersStop) {
-  World world = HealthyWorld();
-  world.cluster.transient_settings["search.max_buckets"] = "7";
-  ExpectPasses(RunOne("P6", world), "no setting");
-  world.cluster.nodes.resize(1);
-  ExpectWarns(RunOne("P6", world), "search.max_buckets");
-}
-
 TEST(RollbackPreflightTest, Issue32ARepositoryInTheDataDirectoryIsNamed) {
   Harness h = PausedRoll();
   h.world.contents.repositories_error = "";
