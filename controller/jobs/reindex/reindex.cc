@@ -36,9 +36,9 @@ ReindexDecision Begin(const ReindexView& view, const ReindexMemory& memory) {
     return Refuse(view.name + " cannot be copied exactly, so nothing was changed: " +
                   Joined(view.obstacles, "; "));
   }
-  if (memory.keep_old && IsSecurityIndex(view.name)) {
+  if (memory.keep_old && view.is_protected) {
     return Refuse("the Security plugin would not protect a kept copy of " + view.name +
-                  ", which holds password hashes: omit --keep-old");
+                  ", which may hold secrets: omit --keep-old");
   }
   if (memory.keep_old && view.old_is_kept) {
     return Refuse("index " + KeptIndex(view.name) +
@@ -82,10 +82,12 @@ ReindexDecision Prove(const ReindexView& view, const ReindexMemory& memory) {
                   "what removed it, then run this again");
   }
   if (const std::string wrong = WrongNumbers(view); !wrong.empty()) return Refuse(wrong);
-  if (!memory.proof || !memory.proof->ended) {
+  if (view.temporary.unreadable) {
+    if (view.temporary.writes != (view.task ? view.task->done : 0))
+      return Refuse(temporary + " has taken other writes than those of the copy. Run this again");
+  } else if (!memory.proof || !memory.proof->ended) {
     return {ReindexStep::kCompare, "comparing the documents of " + name + " and " + temporary};
-  }
-  if (!memory.proof->difference.empty()) {
+  } else if (!memory.proof->difference.empty()) {
     return Refuse(temporary + " differs from " + name + ": " + memory.proof->difference);
   }
   if (!view.temporary.blocked || !view.is_proved) {

@@ -31,16 +31,17 @@ struct ReindexRecord {
 struct ReindexSide {
   bool exists = false;
   bool open = true;
-  bool ready = false;      // every primary is started
-  int copies = 0;          // started ones of the shard that has the fewest
-  bool blocked = false;    // index.blocks.write is true
-  bool read_only = false;  // index.blocks.read_only is true
+  bool ready = false;       // every primary is started
+  int copies = 0;           // started ones of the shard that has the fewest
+  bool blocked = false;     // index.blocks.write is true
+  bool read_only = false;   // index.blocks.read_only is true
+  bool unreadable = false;  // index.blocks.read is true
   std::optional<std::string> write_block;
   std::string uuid, created_version;
   std::string cloned_from;  // uuid of the index that it was cloned from
   bool has_record = false;  // its mapping holds a ReindexRecord
   std::vector<std::string> aliases;
-  // Unknown where it is closed or a copy runs.
+  // Unknown where it is closed or a copy runs. Beside an unreadable one, the same as `rows`.
   std::optional<uint64_t> documents;
   std::optional<uint64_t> rows;    // documents with their nested ones, whoever may see them
   std::optional<uint64_t> writes;  // that it has taken so far
@@ -70,7 +71,9 @@ struct ReindexView {
   bool is_proved = false;               // the temporary one may take the old one's place
   bool old_is_kept = false;             // a copy of the old index is there (keep_old)
   bool name_is_kept = false;            // nobody else can make an index of this name
-  std::string policy;                   // that manages the index now
+  // The Security plugin may hide it from users, but would not hide a copy under another name.
+  bool is_protected = false;
+  std::string policy;  // that manages the index now
   // Why the index cannot be copied exactly, and what to do; looked for before anything is made.
   std::vector<std::string> obstacles;
   // What would be, or is, otherwise than before in the index that is made: a setting, a mapping.

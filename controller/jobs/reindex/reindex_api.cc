@@ -104,6 +104,8 @@ class RestReindexApi final : public ReindexApi {
     rollout::ReindexRecord record{index, side.uuid, !side.open, side.write_block, {}, ""};
     DROVER_ASSIGN_OR_RETURN(const std::optional<IsmAssignment> ism, client_.Policy(index));
     record.settings = SettingsOfClone(metadata, ism.has_value());
+    DROVER_ASSIGN_OR_RETURN(const bool is_protected, IsProtected(index, metadata));
+    if (is_protected) record.settings[kReadBlock] = std::nullopt;
     record.policy = ism.value_or(IsmAssignment()).policy;
     record.state = ism.value_or(IsmAssignment()).state;
     // The new index has no record of the rollover, and the restarted policy would fail to repeat
@@ -238,14 +240,29 @@ class RestReindexApi final : public ReindexApi {
                     At(state, {"routing_table", "indices", index.c_str()}));
   }
 
+  // Only the admin certificate reads what the Security plugin hides. Other errors than a lost
+  // answer mean that the plugin is not there.
+  StatusOr<bool> IsAdmin() {
+    const StatusOr<json> identity = client_.Ask("/_plugins/_security/whoami");
+    if (identity.status().code() == StatusCode::kUnavailable) return identity.status();
+    return identity.ok() && Truth(At(*identity, {"is_admin"}));
+  }
+
+  // Dashboards' indexes are system indexes too, but its users read them.
+  StatusOr<bool> IsProtected(const std::string& index, const json& metadata) {
+    if (rollout::IsSecurityIndex(index)) return true;
+    if (!Truth(At(metadata, {"system"})) || index.starts_with(".kibana")) return false;
+    return IsAdmin();
+  }
+
   // Whether the index can be copied, and what goes with it.
   Status LookAtBeginning(const json& indices, rollout::ReindexView* view) {
     DROVER_ASSIGN_OR_RETURN(view->name_is_kept, client_.NameIsKept(view->name));
     if (!view->index.exists) return OkStatus();
     if (rollout::IsSecurityIndex(view->name)) {
       // Anybody else's search finds no document in it, and the copy would be empty.
-      const StatusOr<json> identity = client_.Ask("/_plugins/_security/whoami");
-      if (!identity.ok() || !Truth(At(*identity, {"is_admin"}))) {
+      DROVER_ASSIGN_OR_RETURN(const bool is_admin, IsAdmin());
+      if (!is_admin) {
         view->obstacles = {
             "only the admin certificate can read it, and the cluster did not confirm one: set "
             "tls.client_certificate and tls.client_key in the cluster file, and apply it"};
@@ -255,6 +272,7 @@ class RestReindexApi final : public ReindexApi {
     DROVER_ASSIGN_OR_RETURN(const json about,
                             client_.Ask(PathOf(view->name) + "?expand_wildcards=all"));
     const char* name = view->name.c_str();
+    DROVER_ASSIGN_OR_RETURN(view->is_protected, IsProtected(view->name, At(indices, {name})));
     view->obstacles = WhyNotCopied(view->name, At(indices, {name}), At(about, {name}));
     const StatusOr<std::optional<IsmAssignment>> ism = client_.Policy(view->name);
     if (ism.status().code() == StatusCode::kFailedPrecondition) {
@@ -280,12 +298,14 @@ class RestReindexApi final : public ReindexApi {
          {std::pair{view->name, &view->index}, std::pair{view->temporary_name, &view->temporary}}) {
       if (!side->exists || !side->ready) continue;
       DROVER_RETURN_IF_ERROR(client_.Change("POST", PathOf(name) + "/_refresh"));
-      DROVER_ASSIGN_OR_RETURN(const json count, client_.Ask(PathOf(name) + "/_count"));
-      side->documents = Unsigned(At(count, {"count"}));
       DROVER_ASSIGN_OR_RETURN(
           const json stats,
           client_.Ask(PathOf(name) + "/_stats/docs?level=shards&expand_wildcards=all"));
       ReadNumbers(stats, name, side);
+      side->documents = side->rows;
+      if (view->temporary.unreadable) continue;
+      DROVER_ASSIGN_OR_RETURN(const json count, client_.Ask(PathOf(name) + "/_count"));
+      side->documents = Unsigned(At(count, {"count"}));
     }
     return OkStatus();
   }

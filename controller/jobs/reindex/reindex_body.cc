@@ -89,6 +89,7 @@ json TemporaryBody(const json& source, const rollout::ReindexRecord& record,
   for (const char* name : kAutoManageSettings) {
     if (record.settings.contains(name)) settings[name] = "false";
   }
+  if (record.settings.contains(kReadBlock)) settings[kReadBlock] = "true";
   // Documents are copied as they are.
   settings["index.default_pipeline"] = settings["index.final_pipeline"] = "_none";
   json mappings = At(source, {"mappings"}).is_object() ? At(source, {"mappings"}) : json::object();
@@ -99,7 +100,9 @@ json TemporaryBody(const json& source, const rollout::ReindexRecord& record,
 
 json CloneBody(const rollout::IndexSettings& settings) {
   // The write block is copied with the other settings: it holds until the documents are compared.
-  return {{"settings", SettingsJson(settings, false)}};
+  json body = {{"settings", SettingsJson(settings, false)}};
+  if (settings.contains(kReadBlock)) body["settings"][kReadBlock] = "false";
+  return body;
 }
 
 json SettingsBody(const rollout::IndexSettings& settings) { return SettingsJson(settings, true); }
@@ -166,6 +169,7 @@ rollout::ReindexSide ReadSide(const json& metadata, const json& routing) {
   side.write_block = TextIfThere(At(settings, {"blocks", "write"}));
   side.blocked = side.write_block == "true";
   side.read_only = Truth(At(settings, {"blocks", "read_only"}));
+  side.unreadable = Truth(At(settings, {"blocks", "read"}));
   side.uuid = Text(At(settings, {"uuid"}));
   side.created_version = rollout::DecodeVersionId(Integer(At(settings, {"version", "created"})));
   side.cloned_from = Text(At(settings, {"resize", "source", "uuid"}));

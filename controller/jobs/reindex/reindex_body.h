@@ -22,6 +22,9 @@ nlohmann::json TemporaryBody(const nlohmann::json& source, const rollout::Reinde
 nlohmann::json CloneBody(const rollout::IndexSettings& settings);
 nlohmann::json SettingsBody(const rollout::IndexSettings& settings);
 
+// If a record's settings have it, the temporary index has this block from its creation on.
+inline constexpr char kReadBlock[] = "index.blocks.read";
+
 // The default of _reindex, which holds a whole page in the heap.
 inline constexpr uint64_t kReindexPage = 1'000;
 

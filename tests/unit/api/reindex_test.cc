@@ -272,12 +272,29 @@ TEST(ReindexTest, SomeAreNotForIt) {
 TEST(ReindexTest, NoUnprotectedCopyOfTheSecurityIndexIsKept) {
   rollout::ReindexView view;
   view.name = ".opendistro_security";
+  view.is_protected = true;
   view.version = "2.19.4";
   view.index.exists = true;
   view.index.created_version = "1.3.20";
   rollout::ReindexMemory memory;
   EXPECT_EQ(rollout::DecideReindex(view, memory).step, rollout::ReindexStep::kCreateTemporary);
   memory.keep_old = true;
+  EXPECT_EQ(rollout::DecideReindex(view, memory).step, rollout::ReindexStep::kRefuse);
+}
+
+TEST(ReindexTest, AnUnreadableCopyIsVerifiedByItsWrites) {
+  rollout::ReindexView view;
+  view.name = ".opendistro_security";
+  view.record.emplace().index = view.name;
+  view.index.exists = view.index.ready = view.index.blocked = true;
+  view.index.documents = view.index.writes = 10;
+  view.temporary = view.index;
+  view.temporary.unreadable = view.is_proved = true;
+  view.task = rollout::CopyTask{"n1:4", true, "", 10, 10};
+  rollout::ReindexMemory memory;
+  memory.blocked = true;
+  EXPECT_EQ(rollout::DecideReindex(view, memory).step, rollout::ReindexStep::kHandOver);
+  view.temporary.writes = 11;
   EXPECT_EQ(rollout::DecideReindex(view, memory).step, rollout::ReindexStep::kRefuse);
 }
 

@@ -147,6 +147,7 @@ class ReindexApiTest : public ::testing::Test {
       return {200, R"({"nodes":{"a":{"name":"a","version":"2.19.4"}}})"};
     }
     if (seen.target.starts_with("/_cluster/state")) return {200, state_.dump()};
+    if (seen.target.ends_with("/whoami")) return {200, json({{"is_admin", is_admin_}}).dump()};
     if (seen.target.starts_with("/_tasks?")) return {200, R"({"nodes":{}})"};
     if (seen.Line() == "GET /logs") return {200, json({{"logs", Source()}}).dump()};
     if (seen.Line() == "GET /logs/_alias") {
@@ -200,7 +201,7 @@ class ReindexApiTest : public ::testing::Test {
   }
 
   json state_ = json::object(), explained_, ism_documents_ = json::array();
-  bool is_blocked_ = false, shards_confirm_ = true;
+  bool is_admin_ = false, is_blocked_ = false, shards_confirm_ = true;
   std::mutex mutex_;
   std::vector<SeenRequest> requests_;
   HttpServer server_{[this](const SeenRequest& seen) {
@@ -241,6 +242,27 @@ TEST_F(ReindexApiTest, SeesThatTheNameIsAnAliasAndWhatIsMissing) {
   EXPECT_FALSE(view->index.exists);
   EXPECT_THAT(view->temporary.aliases, ::testing::IsEmpty());
   EXPECT_FALSE(view->record.has_value());
+}
+
+TEST_F(ReindexApiTest, NobodyCanReadTheCopyOfAProtectedIndex) {
+  json index = Index("old-uuid", "135249827", false);
+  index["system"] = true;
+  Put("logs", index);
+  ASSERT_TRUE(api_->CreateTemporary("logs").ok());
+  EXPECT_FALSE(Sent("PUT /drover-reindex-logs")["settings"].contains("index.blocks.read"));
+
+  is_admin_ = true;
+  ASSERT_TRUE(api_->CreateTemporary("logs").ok());
+  const json created = Sent("PUT /drover-reindex-logs");
+  EXPECT_EQ(created["settings"].value("index.blocks.read", ""), "true");
+  json temporary = Index("new-uuid", "136408227", true);
+  temporary["settings"]["index"]["blocks"]["read"] = "true";
+  temporary["mappings"]["_doc"] = created["mappings"];
+  Put(kTemporary, temporary);
+  EXPECT_TRUE(api_->Look("logs", "").ok());
+  EXPECT_EQ(server_.Count("GET /drover-reindex-logs/_count"), 0);
+  ASSERT_TRUE(api_->Clone("logs").ok());
+  EXPECT_EQ(Sent("PUT /drover-reindex-logs/_clone/logs")["settings"]["index.blocks.read"], "false");
 }
 
 TEST_F(ReindexApiTest, RecordsWhatTheIndexWas) {
