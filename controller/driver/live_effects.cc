@@ -302,8 +302,10 @@ struct LiveEffects::Performer {
     CallForNames([order, plan = job.plan](opensearch::ClusterApi& api) {
       if (const auto& backup = plan->request.restored)
         return opensearch::AdaptRestoredRepositories(api, backup->is_copy);
-      if (plan->undo->tier != 3) return opensearch::RestoreMetadata(api, order, "", "");
-      return opensearch::RestoreMetadata(api, order, plan->repository.name, plan->snapshot);
+      const std::vector<std::string>& present = plan->undo->present_indexes;
+      if (plan->undo->tier != 3) return opensearch::RestoreMetadata(api, order, "", "", present);
+      return opensearch::RestoreMetadata(api, order, plan->repository.name, plan->snapshot,
+                                         present);
     });
   }
   void CallForNames(

@@ -149,7 +149,7 @@ std::vector<std::string> RestoreRun::AttachPolicies() {
   const auto policies = std::exchange(policies_, std::nullopt);
   if (!policies) return {};
   if (!policies->ok()) return {opensearch::DescribeUnmanaged(Message(policies->status()))};
-  const auto sentences = api_->AttachIsmPolicies(**policies);
+  const auto sentences = opensearch::AttachUnlessDue(*api_, **policies);
   if (sentences.ok()) return *sentences;
   return {"ISM: not every policy was attached; see GET _plugins/_ism/explain: " +
           Message(sentences.status())};

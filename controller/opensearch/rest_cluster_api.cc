@@ -329,6 +329,12 @@ class RestClusterApi final : public ClusterApi {
   StatusOr<std::vector<std::string>> AttachIsmPolicies(const IsmAssignments& wanted) override {
     return opensearch::AttachIsmPolicies(client_, wanted);
   }
+  StatusOr<IsmAssignments> FindDueDeletions(const IsmAssignments& assignments) override {
+    return opensearch::FindDueDeletions(client_, assignments);
+  }
+  StatusOr<IsmAssignments> RemoveDueDeletions(const std::vector<std::string>& spared) override {
+    return opensearch::RemoveDueDeletions(client_, spared);
+  }
   Status ValidateRestore(const rollout::RestorePlan& plan) override {
     return opensearch::ValidateRestore(client_, plan);
   }

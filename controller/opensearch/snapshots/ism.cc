@@ -292,4 +292,53 @@ StatusOr<std::vector<std::string>> AttachIsmPolicies(RestClient& client,
   return sentences;
 }
 
+StatusOr<IsmAssignments> RemoveDueDeletions(RestClient& client,
+                                            const std::vector<std::string>& spared) {
+  DROVER_ASSIGN_OR_RETURN(IsmAssignments managed, ReadIsmAssignments(client));
+  for (const std::string& index : spared) managed.erase(index);
+  DROVER_ASSIGN_OR_RETURN(IsmAssignments due,
+                          FindDueDeletions(client, managed, /*keeps_states=*/true));
+  for (const IsmBatch& batch : MakeIsmBatches(due)) {
+    DROVER_RETURN_IF_ERROR(Annotate(
+        SendIsmRequest(client, IsmRequest("remove", batch), batch.indices.size()),
+        "send as an administrator: POST _plugins/_ism/remove/" + IsmTargets(batch.indices)));
+  }
+  return due;
+}
+
+std::vector<std::string> DescribeDueDeletions(const IsmAssignments& due) {
+  std::map<std::string, std::vector<std::string>> indices;  // by policy
+  for (const auto& [index, assignment] : due) indices[assignment.policy].push_back(index);
+  std::vector<std::string> sentences;
+  sentences.reserve(indices.size());
+  for (const auto& [policy, names] : indices) {
+    sentences.push_back("ISM: policy " + policy + " would delete " +
+                        rollout::Join(names, names.size()) + " at once, so it is not attached");
+  }
+  return sentences;
+}
+
+StatusOr<std::vector<std::string>> AttachUnlessDue(ClusterApi& api, IsmAssignments wanted,
+                                                   const std::vector<std::string>& present) {
+  IsmAssignments returning = wanted;
+  for (const std::string& index : present) returning.erase(index);
+  const StatusOr<IsmAssignments> due = api.FindDueDeletions(returning);
+  if (due.status().code() == StatusCode::kUnavailable) return due.status();
+  const IsmAssignments& withheld = due.ok() ? *due : returning;
+  std::vector<std::string> names;
+  for (const auto& [index, assignment] : withheld) {
+    wanted.erase(index);
+    names.push_back(index);
+  }
+  DROVER_ASSIGN_OR_RETURN(std::vector<std::string> sentences, api.AttachIsmPolicies(wanted));
+  if (due.ok()) {
+    std::ranges::move(DescribeDueDeletions(*due), std::back_inserter(sentences));
+  } else {
+    sentences.push_back(DescribeUnmanaged("it is unknown whether theirs would delete " +
+                                          rollout::Join(names, kMaxNamesInIsmReport) + " (" +
+                                          Message(due.status()) + ")"));
+  }
+  return sentences;
+}
+
 }  // namespace drover::opensearch

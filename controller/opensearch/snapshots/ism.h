@@ -45,6 +45,18 @@ StatusOr<IsmAssignments> ReadIsmAssignments(RestClient& client,
                                             const rollout::SnapshotView& snapshot);
 StatusOr<std::vector<std::string>> AttachIsmPolicies(RestClient& client,
                                                      const IsmAssignments& assignments);
+// With `keeps_states`, their jobs exist, and their states have an unknown age.
+StatusOr<IsmAssignments> FindDueDeletions(RestClient& client, const IsmAssignments& assignments,
+                                          bool keeps_states = false);
+StatusOr<IsmAssignments> RemoveDueDeletions(RestClient& client,
+                                            const std::vector<std::string>& spared);
+
+// Attaches all policies but those that would delete their index again. The `present` indexes were
+// never deleted, so they get theirs in any case. Returns sentences, as AttachIsmPolicies does.
+StatusOr<std::vector<std::string>> AttachUnlessDue(ClusterApi& api, IsmAssignments wanted,
+                                                   const std::vector<std::string>& present = {});
+// A sentence for each policy that these indexes have lost for that reason.
+std::vector<std::string> DescribeDueDeletions(const IsmAssignments& due);
 
 }  // namespace drover::opensearch
 

@@ -65,7 +65,8 @@ bool InterruptsSecurityStartup(const rollout::Refill& refill,
 
 StatusOr<std::vector<std::string>> RestoreIsmPolicies(ClusterApi& api,
                                                       const std::string& repository,
-                                                      const std::string& name) {
+                                                      const std::string& name,
+                                                      const std::vector<std::string>& present) {
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterObservation cluster, api.Observe());
   if (!UsesIsm({}, cluster)) return std::vector<std::string>();
   DROVER_ASSIGN_OR_RETURN(const rollout::SnapshotView snapshot, api.GetSnapshot(repository, name));
@@ -75,7 +76,7 @@ StatusOr<std::vector<std::string>> RestoreIsmPolicies(ClusterApi& api,
     // ISM refuses closed indexes. An earlier attempt has closed them after attaching their policy.
     if (index.open && saved.contains(index.name)) wanted[index.name] = saved.at(index.name);
   }
-  return api.AttachIsmPolicies(wanted);
+  return AttachUnlessDue(api, wanted, present);
 }
 
 // A write to a missing alias creates an index, as when somebody opens Dashboards. A client may also
@@ -174,7 +175,8 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                                    const rollout::RestoreMetadata& order,
                                                    const std::string& repository,
-                                                   const std::string& snapshot) {
+                                                   const std::string& snapshot,
+                                                   const std::vector<std::string>& present) {
   std::vector<std::string> sentences;
   const auto note = [&sentences](const std::string& what, const Status& status) {
     if (status.code() == StatusCode::kUnavailable) return status;
@@ -188,7 +190,7 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
   // A restore of the security index does not replace the users that the new cluster began with.
   DROVER_RETURN_IF_ERROR(note("the security configuration", api.ReloadSecurity()));
   if (!snapshot.empty()) {
-    const auto ism = RestoreIsmPolicies(api, repository, snapshot);
+    const auto ism = RestoreIsmPolicies(api, repository, snapshot, present);
     if (ism.status().code() == StatusCode::kUnavailable) return ism.status();
     if (ism.ok()) sentences.insert(sentences.end(), ism->begin(), ism->end());
     if (!ism.ok()) sentences.push_back(DescribeUnmanaged(Message(ism.status())));
@@ -197,6 +199,10 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
         note_all("the search for placeholder indexes failed", api.RemovePlaceholders()));
     DROVER_RETURN_IF_ERROR(note_all("the check of rolled-over aliases failed",
                                     api.RestoreWriteAliases(repository, snapshot)));
+  } else if (!present.empty()) {
+    const StatusOr<IsmAssignments> due = api.RemoveDueDeletions(present);
+    DROVER_RETURN_IF_ERROR(note("ISM may delete indexes again that are back", due.status()));
+    if (due.ok()) std::ranges::move(DescribeDueDeletions(*due), std::back_inserter(sentences));
   }
   for (const rollout::RepositorySpec& one : order.repositories) {
     DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",

@@ -16,11 +16,13 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
 
 // Restores what a restore leaves out. If the cluster was filled from a snapshot (else both names
 // are empty), that includes the ISM policies of its indexes. Returns sentences for the outcome, one
-// for each request that the cluster refused; UNAVAILABLE if it did not answer.
+// for each request that the cluster refused; UNAVAILABLE if it did not answer. `present` is
+// Undo::present_indexes.
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                                    const rollout::RestoreMetadata& order,
                                                    const std::string& repository,
-                                                   const std::string& snapshot);
+                                                   const std::string& snapshot,
+                                                   const std::vector<std::string>& present = {});
 
 // Has the running cluster check the requests that would restore the whole snapshot, or those of
 // them that Drover's user may send. Changes nothing. FAILED_PRECONDITION: the snapshot is

@@ -313,8 +313,9 @@ bool RestoresMetadata(Engine& e) {
   std::erase_if(order.repositories, LacksSecret);
   // A restore opens every index.
   if (e.plan().undo->tier == 3) order.closed_indices = ClosedIndices(expected);
-  // The action also reloads the security configuration, and after tier 3 attaches ISM policies.
-  const bool does_more = e.plan().spec.HasCredentials() || e.plan().undo->tier == 3;
+  // The action also reloads the security configuration, and attaches or removes ISM policies.
+  const bool does_more = e.plan().spec.HasCredentials() || e.plan().undo->tier == 3 ||
+                         !e.plan().undo->present_indexes.empty();
   if (order == RestoreMetadata() && !does_more) return false;
   e.Do(kOwnSlot, "metadata", std::move(order));
   return true;

@@ -110,6 +110,10 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
         "the actions of that state";
   }
   if (!answers) return;
+  // After a volume backup, the copy of the writes repeats the deletions.
+  if (has_ism && !plan->Reverts() && (undo.tier == 3 || (undo.tier == 2 && !undo.keeps_writes))) {
+    for (const IndexView& index : world.cluster.indices) undo.present_indexes.push_back(index.name);
+  }
   ExpectIndexesAtStop(world.cluster, now, &undo);
   std::vector<std::string> newer = NewerObjects(undo.expected, now);
   for (const auto& [name, at] : world.contents.deleted_indices) {

@@ -31,6 +31,8 @@ class IsmNode {
     bool auto_manage = true;
     bool open = true;
     std::string policy = {}, state = {};
+    std::chrono::days age{1};
+    std::optional<std::chrono::days> rollover_age = {};
   };
 
   void Save(const std::string& index, const std::string& policy, const std::string& state,
@@ -55,6 +57,11 @@ class IsmNode {
     if (line.ends_with("/_restore")) return Restore(body);
     if (line == std::string("DELETE /") + kCopy) return {indices.erase(kCopy) > 0 ? 200U : 404U};
     if (line == std::string("POST /") + kCopy + "/_search") return Search(body);
+    if (line == "POST /.opendistro-ism-config/_search") return Search(body, rollout::kIsmIndex);
+    if (line == "GET /_plugins/_ism/policies")
+      return {hides_policies ? 403U : 200U, json{{"policies", policies}}.dump()};
+    if (line == "GET /_cluster/state/metadata") return {200, Metadata().dump()};
+    if (line == "GET /_cat/indices") return {200, Sizes().dump()};
     const std::string prefix = "POST /_plugins/_ism/";
     if (!line.starts_with(prefix)) return {400, R"({"error":"no handler found"})"};
     if (denied) return {403, R"({"error":{"type":"security_exception","reason":"no"}})"};
@@ -64,7 +71,8 @@ class IsmNode {
 
   std::map<std::string, Index> indices;
   std::vector<json> documents;  // of the snapshot's ISM index
-  bool denied = false, copy_fails = false, change_fails = false;
+  json policies = json::array();
+  bool hides_policies = false, denied = false, copy_fails = false, change_fails = false;
 
  private:
   static std::vector<std::string> Split(const std::string& list) {
@@ -72,6 +80,27 @@ class IsmNode {
     std::istringstream stream(list);
     for (std::string name; std::getline(stream, name, ',');) names.push_back(name);
     return names;
+  }
+
+  json Metadata() {
+    const auto ago = [](std::chrono::days age) {
+      const auto time = std::chrono::system_clock::now() - age;
+      return std::chrono::duration_cast<Millis>(time.time_since_epoch()).count();
+    };
+    json state;
+    for (const auto& [name, index] : indices) {
+      json& one = state["metadata"]["indices"][name];
+      one["settings"]["index"]["creation_date"] = std::to_string(ago(index.age));
+      if (index.rollover_age) one["rollover_info"]["app"]["time"] = ago(*index.rollover_age);
+    }
+    return state;
+  }
+
+  json Sizes() {
+    json rows = json::array();
+    for (const auto& [name, index] : indices)
+      rows.push_back({{"index", name}, {"docs.count", "100"}, {"pri.store.size", "2048"}});
+    return rows;
   }
 
   Reply Restore(const json& body) {
@@ -90,8 +119,8 @@ class IsmNode {
     return {200, R"({"accepted":true})"};
   }
 
-  Reply Search(const json& body) {
-    if (!indices.contains(kCopy)) return {404, R"({"error":"no such index"})"};
+  Reply Search(const json& body, const std::string& index = kCopy) {
+    if (!indices.contains(index)) return {404, R"({"error":"no such index"})"};
     size_t next = body.contains("search_after") ? body["search_after"][0].get<size_t>() + 1 : 0;
     json hits = json::array();
     for (; next < documents.size() && hits.size() < body["size"].get<size_t>(); ++next) {
@@ -155,6 +184,12 @@ class IsmCluster final : public UnusedClusterApi {
   StatusOr<std::vector<std::string>> AttachIsmPolicies(const IsmAssignments& wanted) override {
     return rest->AttachIsmPolicies(wanted);
   }
+  StatusOr<IsmAssignments> FindDueDeletions(const IsmAssignments& assignments) override {
+    return rest->FindDueDeletions(assignments);
+  }
+  StatusOr<IsmAssignments> RemoveDueDeletions(const std::vector<std::string>& spared) override {
+    return rest->RemoveDueDeletions(spared);
+  }
   Status CloseIndex(const std::string& index) override {
     node.indices.at(index).open = false;
     return OkStatus();
@@ -186,7 +221,7 @@ class IsmTest : public ::testing::Test {
     ASSERT_TRUE(status.ok()) << status;
   }
   std::vector<std::string> Finish(const rollout::RestoreMetadata& order = {}) {
-    const auto sentences = RestoreMetadata(cluster, order, "backups", "drover-1");
+    const auto sentences = RestoreMetadata(cluster, order, "backups", "drover-1", present);
     EXPECT_TRUE(sentences.ok()) << sentences.status();
     EXPECT_FALSE(node.indices.contains(kCopy));
     return sentences.value_or(std::vector<std::string>());
@@ -195,6 +230,17 @@ class IsmTest : public ::testing::Test {
     return node.indices.at(index).policy + "/" + node.indices.at(index).state;
   }
 
+  // From hot, through warm and cold, to the deletion. Only cold has a way back.
+  void ExpireIf(const json& conditions) {
+    node.policies = json::parse(R"([{"_id": "expire", "policy": {"default_state": "hot", "states": [
+      {"name": "hot", "actions": [], "transitions": [{"state_name": "warm"}]},
+      {"name": "warm", "actions": [{"read_only": {}}], "transitions": [{"state_name": "cold"}]},
+      {"name": "cold", "transitions": [{"state_name": "gone"}, {"state_name": "warm"}]},
+      {"name": "gone", "actions": [{"retry": {"count": 3}, "delete": {}}], "transitions": []}]}}])");
+    node.policies[0]["policy"]["states"][2]["transitions"][0]["conditions"] = conditions;
+  }
+
+  std::vector<std::string> present;
   IsmCluster cluster;
   IsmNode& node = cluster.node;
 };
@@ -209,6 +255,59 @@ TEST_F(IsmTest, EachIndexGetsItsPolicyAndStateAndNoTemplateAppliesMeanwhile) {
   EXPECT_EQ(JobOf("app-old"), "expire/warm");
   EXPECT_EQ(JobOf("manual-1"), "hold/");
   EXPECT_EQ(JobOf("app-free"), "/");
+}
+
+TEST_F(IsmTest, APolicyWhoseDeletionIsDueIsNotAttached) {
+  const std::map<std::string, bool> is_due = {{R"({"min_index_age": "30d"})", true},
+                                              {R"({"min_index_age": "41d"})", false},
+                                              {R"({"min_rollover_age": "7d"})", true},
+                                              {R"({"min_rollover_age": "300h"})", false},
+                                              {R"({"min_doc_count": 100})", true},
+                                              {R"({"min_doc_count": 101})", false},
+                                              {R"({"min_size": "2kb"})", true},
+                                              {R"({"min_size": "1gb"})", false},
+                                              {R"({"cron": {"cron": {}}})", true},
+                                              {R"({"min_state_age": "1d"})", false},
+                                              {"null", true}};
+  Fill();
+  for (const auto& [conditions, due] : is_due) {
+    SCOPED_TRACE(conditions);
+    ExpireIf(json::parse(conditions));
+    node.indices["app-old"] = {.age = std::chrono::days(40), .rollover_age = std::chrono::days(10)};
+    EXPECT_THAT(
+        Finish(),
+        Contains(due ? "ISM: policy expire would delete app-old at once, so it is not attached"
+                     : "ISM: policy expire manages app-old again"));
+    EXPECT_EQ(JobOf("app-old"), due ? "/" : "expire/warm");
+    EXPECT_EQ(JobOf("app-held"), "hold/kept");
+  }
+}
+
+TEST_F(IsmTest, AnIndexThatTheRollbackDoesNotBringBackKeepsItsDuePolicy) {
+  ExpireIf(nullptr);
+  present = {"app-old"};
+  Fill();
+  Finish();
+  EXPECT_EQ(JobOf("app-old"), "expire/warm");
+}
+
+TEST_F(IsmTest, APolicyThatCannotBeReadIsNotAttached) {
+  node.hides_policies = true;
+  Fill();
+  EXPECT_THAT(Finish(), ElementsAre(AllOf(HasSubstr("have no policy"), HasSubstr("app-old"))));
+  EXPECT_EQ(JobOf("app-old"), "/");
+}
+
+TEST_F(IsmTest, AnIndexThatAVolumeBackupBringsBackLosesItsDuePolicy) {
+  ExpireIf({{"min_state_age", "1d"}});  // the backup has the time at which its state began
+  node.Save("app-back", "expire", "cold");
+  node.Save("app-present", "expire", "cold");
+  node.indices[rollout::kIsmIndex] = {};
+  node.indices["app-back"] = node.indices["app-present"] = {.policy = "expire", .state = "cold"};
+  EXPECT_THAT(RestoreMetadata(cluster, {}, "", "", {"app-present"}).value(),
+              ElementsAre(HasSubstr("would delete app-back at once")));
+  EXPECT_EQ(JobOf("app-back"), "/");
+  EXPECT_EQ(JobOf("app-present"), "expire/cold");
 }
 
 TEST_F(IsmTest, APendingChangeAndTheNewerOfTwoJobsWin) {
