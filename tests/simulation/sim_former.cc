@@ -75,6 +75,9 @@ OperationEnd SimHost::MakeAnew(const OperationId& id, const rollout::UpService& 
   const bool pinned = delivered_.empty() || !up.kept.image_id.empty();
   if (pinned && !up.kept.image.empty() && up.kept.image != file_image_)
     why = "it would be of " + file_image_;
+  if (!up.kept.version.empty() &&
+      rollout::ParseVersion(opened_by_) > rollout::ParseVersion(up.kept.version))
+    why = "a newer version than " + up.kept.version + " has opened its data";
   if (!why.empty()) return Failed(OperationErrorCode::kInvalidProject, why);
   promises_.OnUp(id, built_ && file_image_ == delivered_
                          ? rollout::WithTag(file_image_, image->second)

@@ -1,5 +1,6 @@
 #include "agent/compose/operations/data_directories.h"
 
+#include <re2/re2.h>
 #include <algorithm>
 #include <filesystem>
 #include <nlohmann/json.hpp>
@@ -11,6 +12,7 @@
 #include "agent/compose/project/discovery.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/policy/policy.h"
+#include "agent/volumes/node_metadata.h"
 #include "common/base/files.h"
 #include "common/crypto/crypto.h"
 
@@ -101,6 +103,25 @@ Status CheckDataIsMounted(const std::string& state_dir, Engine* engine,
                      "The container " + container.name + " would start without its data: " + path +
                          " is empty or unreadable now. Make the Compose file mount the previous "
                          "volume there; if that was removed, list the backups: drover leftovers");
+  }
+  return OkStatus();
+}
+
+Status CheckDataVersion(Engine* engine, const ContainerDetail& container, const v1::Kept& kept) {
+  int64_t major = 0, minor = 0, patch = 0;
+  if (!RE2::FullMatch(kept.version(), R"((\d+)\.(\d+)\.(\d+))", &major, &minor, &patch))
+    return OkStatus();
+  // As OpenSearch's Version class numbers a release.
+  const int64_t id = ((major * 1'000'000) + (minor * 10'000) + (patch * 100) + 99) | 0x08000000;
+  for (const std::string& path : kept.paths()) {
+    const StatusOr<std::string> directory = FolderAt(engine, container, path, /*to_change=*/false);
+    if (!directory.ok() ||
+        ReadNodeMetadata(*directory).node.value_or(NameAndVersion()).version <= id)
+      continue;
+    return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
+                     "The container " + container.name + " was not started: a newer version than " +
+                         kept.version() +
+                         " has opened its data. Roll back again, which replaces it");
   }
   return OkStatus();
 }

@@ -28,6 +28,9 @@ Status CheckDataDirectories(const std::string& state_dir, const ContainerDetail&
 Status CheckDataIsMounted(const std::string& state_dir, Engine* engine,
                           const ContainerDetail& container, const v1::Kept& kept);
 
+// INVALID_PROJECT if a newer version than that of `kept` has opened the data of `container`.
+Status CheckDataVersion(Engine* engine, const ContainerDetail& container, const v1::Kept& kept);
+
 // Whether `container` has never run, and lacks the files of the service's last stop. Its mounts
 // then say nothing about where the data is.
 bool WasCreatedWithoutData(const std::string& state_dir, Engine* engine,

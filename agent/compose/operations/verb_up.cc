@@ -82,6 +82,7 @@ Status StartOperations::MayStart(const Job& job, const std::optional<ContainerDe
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail next, parts_.engine->InspectContainer(id));
   if (!IsServiceContainer(next.labels)) return OkStatus();
   DROVER_RETURN_IF_ERROR(KeepsImage(verb.service(), verb.kept(), next.image_id));
+  DROVER_RETURN_IF_ERROR(CheckDataVersion(parts_.engine, next, verb.kept()));
   if (!before) return CheckDataIsMounted(parts_.state_dir, parts_.engine, next, verb.kept());
   DROVER_RETURN_IF_ERROR(CheckBackupIsCurrent(job, *before));
   return KeepsPlaces(verb.service(), parts_.mounts->Of(*before).mounts, next.mounts,

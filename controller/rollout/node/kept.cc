@@ -44,6 +44,8 @@ Kept KeptOf(const Engine& e, int i, bool new_image) {
   if (kept.in_file && kept.image.empty()) kept.image = planned.to_image;
   const bool prefetched = new_image && e.plan().ChangesImages();
   kept.image_id = prefetched ? e.member(i).image_id : planned.image_id;
+  if (prefetched && e.plan().undo && e.plan().ChangesVersion() && !e.plan().Reverts())
+    kept.version = e.plan().TargetOf(planned);
   return kept;
 }
 

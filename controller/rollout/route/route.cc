@@ -252,7 +252,7 @@ class Router {
   [[nodiscard]] bool CanResume() const {
     const auto fits = [this](const NodeSituation& node) {
       if (node.progress == nullptr) return !node.is_down;
-      return !node.progress->skipped &&
+      return !node.progress->skipped && !node.is_upgraded_again &&
              (node.has_agent || node.progress->step == MemberStep::kDone) &&
              HasPlannedImages(node) && (!node.is_down || AwaitsRollout(node));
     };

@@ -78,6 +78,9 @@ void AddProgress(const Rollout& open, NodeSituation* node) {
       continue;
     node->planned = &planned;
     node->progress = &open.members[i];
+    node->is_upgraded_again = open.plan->undo && !open.plan->Reverts() &&
+                              !node->progress->aside.empty() &&
+                              node->version > ParseVersion(open.plan->TargetOf(planned));
   }
 }
 

@@ -26,6 +26,7 @@ struct NodeSituation {
   // In the open rollout; null if that does not include it.
   const PlannedMember* planned = nullptr;
   const MemberState* progress = nullptr;
+  bool is_upgraded_again = false;  // a newer version has opened the data that it has put in place
 };
 
 // Whether its container and its file have an image that the open rollout expects. It must be in

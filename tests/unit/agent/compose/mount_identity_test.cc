@@ -1,4 +1,6 @@
 // A path that reads the same can lead to another directory.
+#include "agent/compose/operations/data_directories.h"
+#include "common/base/files.h"
 #include "tests/unit/agent/compose/host_fixture.h"
 
 namespace drover::agent {
@@ -74,6 +76,19 @@ TEST_F(MountIdentityTest, ARepairTakesTheDirectoryThatThePathLeadsTo) {
   kept.set_data_was_replaced(true);
   EXPECT_EQ(Run(order).error().message(), "");
   EXPECT_THAT(verbs_->Answer(query).DebugString(), ::testing::Not(HasSubstr("release 1")));
+}
+
+TEST_F(MountIdentityTest, NoOlderVersionStartsOnTheData) {
+  folder_.Write(
+      "release 1/data/nodes/0/_state/segments_1",
+      ReadFile(DROVER_SOURCE_DIR "/tests/fuzz/seeds/node_metadata/commit-2.19.1").value());
+  v1::Kept kept;
+  kept.add_paths("/data");
+  for (const auto& [version, starts] : std::map<std::string, bool>{
+           {"", true}, {"1.3.20", false}, {"2.19.0", false}, {"2.19.1", true}, {"3.0.0", true}}) {
+    kept.set_version(version);
+    EXPECT_EQ(CheckDataVersion(&engine_, engine_.containers[0], kept).ok(), starts) << version;
+  }
 }
 
 TEST_F(MountIdentityTest, TheDirectoryOfANamedVolumeCanBeReplacedToo) {
