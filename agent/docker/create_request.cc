@@ -190,7 +190,7 @@ StatusOr<std::string> MovedRequest(const std::string& request, const ContainerDe
 }
 
 StatusOr<std::string> ClosedRequest(const std::string& request, uint16_t port,
-                                    const std::vector<ContainerMount>& mounts) {
+                                    const std::vector<ContainerMount>& mounts, bool without_jobs) {
   return EditRequest<std::string>(request, [&](json& body) {
     const std::string number = std::to_string(port);
     json& labels = body["Labels"];
@@ -203,6 +203,7 @@ StatusOr<std::string> ClosedRequest(const std::string& request, uint16_t port,
         labels[kOpenPortLabel] = entry;
     }
     body["Env"] = WithVariables(body["Env"], {{kHttpPortSetting, number}});
+    if (without_jobs) body["Env"] = WithVariables(body["Env"], {{kJobPageSetting, "0"}});
     body["Healthcheck"]["StartPeriod"] = std::chrono::nanoseconds(std::chrono::years(1)).count();
     json& host = body["HostConfig"];
     for (const ContainerMount& mount : mounts) ReplaceMount(mount, host);

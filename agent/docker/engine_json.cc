@@ -132,6 +132,7 @@ void AddClosing(ContainerDetail* container) {
   container->closed_port =
       static_cast<uint16_t>(std::strtoul(labels.at(kClosedLabel).c_str(), nullptr, 10));
   std::erase(container->environment, std::string(kHttpPortSetting) + "=" + labels.at(kClosedLabel));
+  std::erase(container->environment, std::string(kJobPageSetting) + "=0");
   if (labels.contains(kOpenPortLabel)) container->environment.push_back(labels.at(kOpenPortLabel));
 }
 

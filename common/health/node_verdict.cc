@@ -129,7 +129,8 @@ std::optional<NodeHealth> JudgeContainer(const Facts& facts, const ContainerFact
   if (container.state == "restarting") return {{State::kStarting, Cause::kNone, "is restarting"}};
   if (!Runs(container)) return JudgeStopped(container);
   if (container.closed)
-    return {{State::kStopped, Cause::kNone, "is closed to clients by a rollback", "", true}};
+    return {{State::kStopped, Cause::kNone, "is closed to clients by a rollback or a restore", "",
+             true}};
   if (container.run.disk_full && (facts.in_cluster == true || HasBooted(container))) {
     return {{facts.in_cluster == false ? State::kFailed : State::kImpaired, Cause::kDiskFull,
              "cannot write", "the disk of its data is full"}};

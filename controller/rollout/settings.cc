@@ -27,7 +27,7 @@ void PutRecorded(Engine& e, const std::string& step, const Settings& wanted,
 
 std::string RollingValue(const Engine& e, const std::string& name) {
   if (name == kAllocation) return "primaries";
-  if (name == kIsmEnabled) return "false";
+  if (name == kIsmEnabled) return "false";  // in backups of release 0.1.0
   if (IsWriteHoldSetting(name)) return WriteHoldValue(name);
   return name == kRebalance ? "none" : std::to_string(e.rules().recovery_concurrency);
 }

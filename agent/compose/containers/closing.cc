@@ -30,10 +30,12 @@ std::set<std::string> SettingsFilesOf(const ContainerDetail& container) {
 
 // No value if there is no valid file. The controller sees whether the node is closed without it.
 std::optional<InlineFile> ClosedSettings(Engine* engine, const std::string& container,
-                                         const std::string& path, uint16_t port) {
+                                         const std::string& path, uint16_t port,
+                                         bool without_jobs) {
   v1::StartRehearsal order;
   order.add_inherited_environment("*");
   (*order.mutable_settings()->mutable_values())[kHttpPortSetting] = std::to_string(port);
+  if (without_jobs) (*order.mutable_settings()->mutable_values())[kJobPageSetting] = "0";
   StatusOr<InlineFile> file = engine->ReadContainerFile(container, path);
   std::optional<std::string> content =
       file.ok() ? WithSettings(file->content, order) : std::nullopt;
@@ -52,25 +54,36 @@ uint16_t ClosedPortOf(const std::string& project, const std::string& service) {
 
 StatusOr<ReplacedFiles> CloseMountedSettings(Engine* engine,
                                              const std::optional<ContainerDetail>& before,
-                                             uint16_t port, const std::string& directory) {
+                                             uint16_t port, const std::string& directory,
+                                             bool without_jobs) {
   ReplacedFiles replaced;
   if (!before) return replaced;
   for (const std::string& path : SettingsFilesOf(*before)) {
     if (MountAt(before->mounts, path) == nullptr) continue;
-    if (const auto file = ClosedSettings(engine, before->id, path, port))
+    if (const auto file = ClosedSettings(engine, before->id, path, port, without_jobs))
       DROVER_RETURN_IF_ERROR(replaced.AddMount(*file, path, directory));
   }
   return replaced;
 }
 
-void CloseOwnSettings(Engine* engine, const std::string& id, uint16_t port) {
+void CloseOwnSettings(Engine* engine, const std::string& id, uint16_t port, bool without_jobs) {
   const StatusOr<ContainerDetail> container = engine->InspectContainer(id);
   if (!container.ok()) return;
   for (const std::string& path : SettingsFilesOf(*container)) {
     if (MountAt(container->mounts, path) != nullptr) continue;
-    if (const auto file = ClosedSettings(engine, id, path, port))
+    if (const auto file = ClosedSettings(engine, id, path, port, without_jobs))
       engine->WriteContainerFile(id, *file).IgnoreError();
   }
+}
+
+StatusOr<bool> HasJobScheduler(Engine* engine, const std::string& image) {
+  DROVER_ASSIGN_OR_RETURN(
+      const std::vector<std::string> found,
+      engine->FindInImage(image,
+                          {"/usr/share/opensearch/plugins/opensearch-job-scheduler",
+                           "/usr/share/wazuh-indexer/plugins/opensearch-job-scheduler"},
+                          {std::chrono::steady_clock::now() + std::chrono::minutes(1)}));
+  return !found.empty();
 }
 
 void DropDifferencesOfClosing(const ContainerDetail& container, v1::Service* service) {

@@ -22,9 +22,14 @@ uint16_t ClosedPortOf(const std::string& project, const std::string& service);
 // previous container, has that file in a mount, these are mounts of edited copies in `directory`.
 StatusOr<ReplacedFiles> CloseMountedSettings(Engine* engine,
                                              const std::optional<ContainerDetail>& before,
-                                             uint16_t port, const std::string& directory);
+                                             uint16_t port, const std::string& directory,
+                                             bool without_jobs = false);
 // Edits that file in a container that has not started, unless it is in a mount.
-void CloseOwnSettings(Engine* engine, const std::string& id, uint16_t port);
+void CloseOwnSettings(Engine* engine, const std::string& id, uint16_t port,
+                      bool without_jobs = false);
+
+// A node without that plugin would refuse its setting.
+StatusOr<bool> HasJobScheduler(Engine* engine, const std::string& image);
 
 // Of a closed container, keeps only the differences that the closing cannot explain.
 void DropDifferencesOfClosing(const ContainerDetail& container, v1::Service* service);

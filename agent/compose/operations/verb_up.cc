@@ -106,15 +106,21 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
   const uint16_t port = ClosedPortOf(job.order.project(), verb.service());
   const std::string directory =
       parts_.state_dir + "/closed/" + job.order.project() + "." + verb.service();
+  bool without_jobs = false;
+  if (verb.without_jobs()) {
+    DROVER_ASSIGN_OR_RETURN(without_jobs, HasJobScheduler(parts_.engine, image));
+  }
   if (verb.closed()) {
-    DROVER_ASSIGN_OR_RETURN(ReplacedFiles replaced,
-                            CloseMountedSettings(parts_.engine, before, port, directory));
-    rules.edit_request = [port, mounts = std::move(replaced.mounts)](const std::string& request) {
-      return ClosedRequest(request, port, mounts);
+    DROVER_ASSIGN_OR_RETURN(
+        ReplacedFiles replaced,
+        CloseMountedSettings(parts_.engine, before, port, directory, without_jobs));
+    rules.edit_request = [port, without_jobs,
+                          mounts = std::move(replaced.mounts)](const std::string& request) {
+      return ClosedRequest(request, port, mounts, without_jobs);
     };
   }
   rules.may_start = [&](const std::string& id) {
-    if (verb.closed()) CloseOwnSettings(parts_.engine, id, port);
+    if (verb.closed()) CloseOwnSettings(parts_.engine, id, port, without_jobs);
     return MayStart(job, before, id);
   };
   RunOptions options = OptionsOf(job);

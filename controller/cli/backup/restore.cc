@@ -132,14 +132,6 @@ class BackupRestore {
     return text;
   }
 
-  // Only `drover backup` turns it off before the stop.
-  [[nodiscard]] bool StartsIsm() const {
-    const v1::BackupContents& contents = backup_.contents();
-    return contents.documents().contains(".opendistro-ism-config") &&
-           std::ranges::count(contents.settings(), "plugins.index_state_management.enabled",
-                              &v1::BackupContents::Setting::name) == 0;
-  }
-
   // Two clusters that write to one repository damage it.
   Status AskAboutOriginal(Session& session) {
     const bool uses_remote_store = plan_.value("uses_remote_store", false);
@@ -231,12 +223,6 @@ class BackupRestore {
               (original_is_gone_ ? ", which it uses again"
                                  : "; it writes no snapshot unless you confirm that the original "
                                    "cluster is gone (--original-is-gone)"));
-    if (!original_is_gone_ && !SharedStorage().empty() && StartsIsm())
-      row("Warning",
-          "ISM was on in this backup, so a policy can write to those repositories in the seconds "
-          "before they are read-only; block this host's access to them, or use one of drover "
-          "backup",
-          Tone::kWarn);
     if (plan_.value("uses_remote_store", false))
       row("Warning",
           "remote-backed indexes get the present data of their storage, and not that of the backup",

@@ -104,9 +104,9 @@ SeenCluster LookAtFound(const Parts& parts, const rollout::ClusterSpec& spec,
 }
 
 std::vector<Tried> TryThroughAgents(const Parts& parts, const std::vector<NodeContainer>& nodes,
-                                    const std::vector<rollout::HostView>& hosts) {
+                                    const FleetSearch& search) {
   std::set<std::string> capable;
-  for (const rollout::HostView& host : hosts) {
+  for (const rollout::HostView& host : search.hosts) {
     // A report can predate an edit of the policy, so a small fleet is asked in any case.
     const auto allows = [](const std::string& line) { return line.starts_with("reach: "); };
     if (nodes.size() <= kNodesAtOnce || std::ranges::any_of(host.policy_summary, allows)) {
@@ -118,6 +118,8 @@ std::vector<Tried> TryThroughAgents(const Parts& parts, const std::vector<NodeCo
     if (!capable.contains(node.host)) continue;
     all.push_back({&node, {}, {}});
     for (rollout::AgentEndpoint plain : ThroughAgent(node)) {
+      if (search.asks_closed_nodes && node.service.container && node.service.container->closed)
+        plain.port = rollout::kClosedPort;
       rollout::AgentEndpoint secure = plain;
       plain.scheme = "http";
       secure.scheme = "https";
@@ -200,7 +202,7 @@ bool Survey::HasTunnel(const NodeContainer& node) const {
 Survey SurveyClusters(const Parts& parts, Executor& jobs, const std::vector<NodeContainer>& nodes,
                       const FleetSearch& search, const SurveyLogin& login) {
   Survey survey;
-  survey.through_agents = BestAnswers(TryThroughAgents(parts, nodes, search.hosts));
+  survey.through_agents = BestAnswers(TryThroughAgents(parts, nodes, search));
   if (!std::ranges::all_of(nodes, [&](const auto& node) { return survey.HasTunnel(node); })) {
     survey.endpoints = BestAnswers(TryDirectly(parts, nodes, search.addresses));
   }

@@ -133,6 +133,7 @@ class Draft {
       const Access access = AccessOf(node, answer);
       endpoints.push_back(
           rollout::AgentEndpoint::Parse(answer.url).value_or(ThroughAgent(node).front()));
+      if (endpoints.back().port == rollout::kClosedPort) endpoints.back().port = GuessPort(node);
       if (access == Access::kSilent) {
         silent.push_back(answer.error);
       } else {

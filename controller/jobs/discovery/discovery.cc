@@ -1,11 +1,14 @@
 #include "controller/jobs/discovery/discovery.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "controller/driver/find_rollout.h"
 #include "controller/jobs/cluster_looks.h"
 #include "controller/jobs/discovery/cluster_survey.h"
 #include "controller/jobs/discovery/fleet_search.h"
 #include "controller/jobs/messages.h"
+#include "controller/rollout/repair/restored_backup.h"
 
 namespace drover::jobs {
 namespace {
@@ -54,7 +57,10 @@ Discovery::Discovery(const Parts& parts, size_t most_surveys)
     : parts_(parts), surveys_(kSurveyThreads, most_surveys) {}
 
 Proposals Discovery::Search(const std::string& focus, const SurveyLogin& login) {
-  const FleetSearch search = SearchFleet(parts_);
+  FleetSearch search = SearchFleet(parts_);
+  search.asks_closed_nodes = std::ranges::any_of(
+      driver::OpenRollouts(*parts_.rollouts, "").value_or(std::vector<rollout::Rollout>()),
+      rollout::SharesRepositories);
   const FoundNodes found = FindNodes(search);
   return Propose(search, found, SurveyClusters(parts_, surveys_, found.nodes, search, login),
                  focus);

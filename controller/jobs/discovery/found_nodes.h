@@ -28,6 +28,8 @@ struct FleetSearch {
   std::map<std::string, StatusOr<std::vector<fleet::FoundProcess>>> running;
   // Asked afresh, with the environment of DiscoveryEnvironment().
   std::map<ProjectKey, StatusOr<rollout::ProjectView>> projects;
+  // A restore waits for the scheme and the login of nodes that it has started closed.
+  bool asks_closed_nodes = false;
 
   const rollout::ProjectView* Project(const ProjectKey& key) const;  // null: did not answer
 };

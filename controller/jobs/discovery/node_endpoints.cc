@@ -102,6 +102,10 @@ std::vector<rollout::AgentEndpoint> ThroughAgent(const NodeContainer& node) {
   return endpoints;
 }
 
+int GuessPort(const NodeContainer& node) {
+  return HttpPorts(node).empty() ? ThroughAgent(node).back().port : HttpPort(node);
+}
+
 std::string GuessScheme(const NodeContainer& node) {
   return SecurityIsOff(node) ? "http" : "https";
 }

@@ -20,6 +20,9 @@ std::vector<std::string> PublishedAt(const NodeContainer& node, const std::strin
 // first, without a scheme.
 std::vector<rollout::AgentEndpoint> ThroughAgent(const NodeContainer& node);
 
+// The one of those that its Compose file suggests.
+int GuessPort(const NodeContainer& node);
+
 // What the node's environment suggests: "http" or "https".
 std::string GuessScheme(const NodeContainer& node);
 

@@ -136,6 +136,8 @@ StatusOr<std::string> WhyUnreadable(ClusterApi& api, const std::string& reposito
 
 StatusOr<std::vector<std::string>> AdaptRestoredRepositories(ClusterApi& api, bool is_copy) {
   const rollout::ClusterContents contents = api.ReadContents(/*count=*/false);
+  if (is_copy && !contents.repositories_error.empty())
+    return FailedPrecondition("the repositories cannot be listed: " + contents.repositories_error);
   if (!contents.repositories_error.empty())
     return std::vector{"not checked: the snapshot repositories: " + contents.repositories_error};
   std::vector<std::string> sentences;
@@ -146,10 +148,17 @@ StatusOr<std::vector<std::string>> AdaptRestoredRepositories(ClusterApi& api, bo
       // A registration stays even if its verification fails.
       api.RegisterRepository(wanted).IgnoreError();
       DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView now, api.GetRepository(one.name));
-      if (rollout::IsReadOnly(now))  // otherwise CompareWithBackup reports a problem
+      if (rollout::IsReadOnly(now)) {
         sentences.push_back(name +
                             " is read-only here; once the original cluster is gone, register it "
                             "again without \"readonly\"");
+      } else {
+        DROVER_RETURN_IF_ERROR(Annotate(api.DeleteRepository(one.name),
+                                        name + " can be neither made read-only nor unregistered"));
+        sentences.push_back(name +
+                            " could not be made read-only, so it is not registered here; "
+                            "no snapshot was deleted");
+      }
     }
     const Status read = is_copy ? OkStatus() : FindSnapshotIn(api, one.name, "");
     if (IsRepositoryDisabled(read)) {

@@ -44,7 +44,8 @@ StatusOr<std::string> WhyUnreadable(ClusterApi& api, const std::string& reposito
 std::optional<rollout::SnapshotView> AsFailedSnapshot(const Status& status);
 
 // For a cluster that was restored from a volume backup, with the registrations of its original.
-// Makes them read-only in a copy, and otherwise reads each. Returns a sentence for each finding.
+// Makes them read-only in a copy, or unregisters them, or fails. Otherwise it reads each. Returns a
+// sentence for each finding.
 StatusOr<std::vector<std::string>> AdaptRestoredRepositories(ClusterApi& api, bool is_copy);
 
 }  // namespace drover::opensearch

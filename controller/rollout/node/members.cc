@@ -2,6 +2,7 @@
 // (opensearch.md M1 steps 10–14).
 #include <algorithm>
 
+#include "controller/model/ism_index.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/node/container_requests.h"
@@ -11,6 +12,7 @@
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/polling.h"
 #include "controller/rollout/repair/repair_steps.h"
+#include "controller/rollout/repair/restored_backup.h"
 #include "controller/rollout/returning/saving.h"
 #include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/unmoved_data.h"
@@ -117,12 +119,15 @@ void OrderUp(Engine& e, int i) {
   // Without a new image Compose keeps a container whose configuration it holds for the same.
   const bool recreate =
       e.plan().request.repair ? e.planned(i).recreates : !e.plan().ChangesVersion();
-  const bool closed = StartsClosed(e.r());
+  const bool shares = SharesRepositories(e.r());
+  const bool closed = shares || StartsClosed(e.r());
+  const bool without_jobs =
+      shares && e.plan().request.restored->inventory.documents.contains(kIsmIndex);
   m.closed = m.closed || closed;
   // What it makes anew must not have been started by somebody else since the gate.
   e.Order(i, "up",
           UpService{e.planned(i).service, recreate, KeptOf(e, i, true), or_former, "",
-                    BackupToCheckAtStart(e, i), closed},
+                    BackupToCheckAtStart(e, i), closed, without_jobs},
           kUpLimit, recreate ? std::optional<Millis>(kGateHolds) : std::nullopt);
 }
 

@@ -117,8 +117,7 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
 }
 
 std::vector<StackProblem> ProblemsLeft(const Rollout& rollout) {
-  if (IsRestoredCopy(*rollout.plan) && HasRepositoriesFromBackup(*rollout.plan) &&
-      !rollout.finishing.metadata_restored)
+  if (SharesRepositories(rollout))
     return {
         {"this copy can write to the snapshot repositories of the original cluster: "
          "unregister them here, or keep the nodes stopped"}};

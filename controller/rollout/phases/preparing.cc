@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "controller/model/ism_index.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/gate/opening.h"
@@ -208,14 +207,6 @@ void RecordSettings(Engine& e, const ClusterObservation& cluster) {
   if (e.rules().recovery_concurrency > 0 && !cluster.persistent_settings.contains(kConcurrency)) {
     names.emplace_back(kConcurrency);
   }
-  // On a restored copy, a policy could write to the original's repositories before they are made
-  // read-only. Not in an upgrade: after a failed one, ISM may be unable to enable its jobs again.
-  if (e.plan().request.backup_only &&
-      std::ranges::count(cluster.indices, kIsmIndex, &IndexView::name) > 0 &&
-      std::ranges::all_of(cluster.nodes, [](const NodeView& node) {
-        return node.plugins && node.plugins->contains(kIsmPlugin);
-      }))
-    names.emplace_back(kIsmEnabled);
   for (const std::string& name : names) {
     RecordedSetting setting;
     setting.name = name;

@@ -44,7 +44,7 @@ void EnterAll(Engine& e, const std::vector<int>& batch, MemberStep step) {
 void Freeze(Engine& e) {
   Settings wanted = {{kAllocation, RollingValue(e, kAllocation)}};
   // Once, for the whole rollout: primaries must not drift to new nodes.
-  for (const char* name : {kRebalance, kConcurrency, kIsmEnabled}) {
+  for (const char* name : {kRebalance, kConcurrency}) {
     const RecordedSetting* setting = e.r().cleanup.Find(name);
     if (setting != nullptr && !setting->changed) wanted[name] = RollingValue(e, name);
   }
@@ -225,8 +225,8 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     }
   } else if (AllAt(e, batch, MemberStep::kThaw)) {
     for (int i : batch) e.StartCell(i, Cell::kRecover);
-    if (AdvanceFreshCluster(e) || AdvanceClosedStart(e) == Flow::kWait ||
-        (IsRestoredCopy(e.plan()) && RestoresMetadata(e)))
+    if (AdvanceFreshCluster(e) || (SharesRepositories(e.r()) && RestoresMetadata(e)) ||
+        AdvanceClosedStart(e) == Flow::kWait)
       return;
     RecordCleanupOfBackup(e);
     if (e.r().cleanup.Find(kAllocation) == nullptr) {  // nothing was frozen

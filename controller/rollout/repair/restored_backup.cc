@@ -73,6 +73,11 @@ bool IsRestoredCopy(const Plan& plan) {
   return plan.request.restored && plan.request.restored->is_copy;
 }
 
+bool SharesRepositories(const Rollout& rollout) {
+  return IsRestoredCopy(*rollout.plan) && HasRepositoriesFromBackup(*rollout.plan) &&
+         !rollout.finishing.metadata_restored;
+}
+
 bool HasRepositoriesFromBackup(const Plan& plan) {
   if (!plan.request.restored) return false;
   const auto& sections = plan.request.restored->inventory.sections;

@@ -23,6 +23,10 @@ bool HasRepositoriesFromBackup(const Plan& plan);
 // Whether it starts restored nodes whose original may still run.
 bool IsRestoredCopy(const Plan& plan);
 
+// Whether such nodes could still write to the original's repositories. Until then they start
+// closed.
+bool SharesRepositories(const Rollout& rollout);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_RESTORED_BACKUP_H_

@@ -144,6 +144,8 @@ bool MayHaveServed(const Rollout& rollback, const World& world) {
 
 std::string DescribeClosing(const Rollout& rollout) {
   if (!IsClosed(rollout)) return "";
+  if (!rollout.plan->undo)
+    return "search is down: the nodes are closed to clients until their repositories are read-only";
   return "search is down: the nodes are closed to clients until the rollback has given them their "
          "data";
 }

@@ -8,6 +8,7 @@
 #include "controller/opensearch/snapshots/refill.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "tests/unit/opensearch/helpers.h"
+#include "tests/unit/opensearch/unused_cluster_api.h"
 
 namespace drover::opensearch {
 namespace {
@@ -193,6 +194,31 @@ TEST_F(S3RepositoryTest, OnlyADisabledRepositoryFailsTheSnapshotAtOnce) {
   std::vector<std::string> left;
   EXPECT_TRUE(RemoveSnapshot(*api, {"r", "drover-2"}, &left).ok());
   EXPECT_THAT(left, ElementsAre(HasSubstr("repository r is disabled")));
+}
+
+// It refuses every registration.
+class ClusterWithWritableRepository final : public UnusedClusterApi {
+ public:
+  rollout::ClusterContents ReadContents(bool /*count*/) override {
+    rollout::ClusterContents contents;
+    contents.repositories_error.clear();
+    contents.repositories.emplace_back().name = "nightly";
+    return contents;
+  }
+  StatusOr<rollout::RepositoryView> GetRepository(const std::string& /*name*/) override {
+    return rollout::RepositoryView();
+  }
+  Status DeleteRepository(const std::string& /*name*/) override { return deletion; }
+
+  Status deletion;
+};
+
+TEST(RestoredRepositoriesTest, ACopyUnregistersWhatStaysWritableOrFails) {
+  ClusterWithWritableRepository cluster;
+  EXPECT_THAT(AdaptRestoredRepositories(cluster, /*is_copy=*/true).value(),
+              ElementsAre(HasSubstr("is not registered here")));
+  cluster.deletion = FailedPrecondition("it is in use");
+  EXPECT_FALSE(AdaptRestoredRepositories(cluster, /*is_copy=*/true).ok());
 }
 
 }  // namespace

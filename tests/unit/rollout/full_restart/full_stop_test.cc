@@ -93,27 +93,6 @@ TEST(FullStopTest, ABackupStartsTheSameContainersDespiteAnEditedFile) {
   }
 }
 
-TEST(FullStopTest, IsmIsOffInABackupAndOnAgainAfterIt) {
-  const std::string enabled = "plugins.index_state_management.enabled";
-  PlanRequest request;
-  request.kind = Kind::kRestart;
-  request.strategy = Strategy::kFull;
-  request.backup_only = true;
-  World world = testing::HealthyWorld();
-  world.cluster.indices.push_back(world.cluster.indices.front());
-  world.cluster.indices.back().name = ".opendistro-ism-config";
-  for (NodeView& node : world.cluster.nodes)
-    node.plugins.emplace()["opensearch-index-management"] = "";
-  Harness h(MakePlan(PlanId("7f3c9a1e"), request, testing::HealthySpec(), world, {}).value(),
-            world);
-  h.Ask(Request::kStart);
-  h.Run([&] { return h.Count("CopyVolume os-1") > 0; });
-  EXPECT_THAT(h.settings, ::testing::Contains(::testing::Pair(enabled, "false")));
-  h.Run();
-  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
-  EXPECT_THAT(h.settings, IsEmpty());
-}
-
 TEST(FullStopTest, EachPartIsDoneEverywhereBeforeTheNextBegins) {
   Harness h = Full();
   h.Ask(Request::kStart);

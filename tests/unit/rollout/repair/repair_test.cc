@@ -59,6 +59,26 @@ TEST_F(RepairTest, ACopyProtectsItsRepositoriesBeforeItRecoversAndReportsAWritab
                   ::testing::Field(&StackProblem::text, HasSubstr("DELETE /_snapshot/nightly"))));
 }
 
+TEST_F(RepairTest, ACopyStaysClosedAndRunsNoJobUntilItsRepositoriesAreReadOnly) {
+  restored_ = {.is_copy = true};
+  restored_->inventory.sections[kRepositorySection].objects["repository nightly"] = "";
+  restored_->inventory.documents[".opendistro-ism-config"] = 1;
+  Break({"h1", "h2", "h3"}, kOld);
+  Harness h = Begin();
+  std::set<std::tuple<bool, bool, bool>> starts;
+  h.Run([&] {
+    for (const Outstanding& one : h.rollout().outstanding) {
+      const auto* start = std::get_if<StartOperation>(&one.action);
+      if (const auto* up = start == nullptr ? nullptr : std::get_if<UpService>(&start->order.verb))
+        starts.emplace(h.rollout().finishing.metadata_restored, up->closed, up->without_jobs);
+    }
+    return false;
+  });
+  EXPECT_THAT(starts, ElementsAre(std::tuple(false, true, true), std::tuple(true, false, false)));
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_TRUE(std::ranges::none_of(h.rollout().members, &MemberState::closed));
+}
+
 TEST_F(RepairTest, AFailedNodeGetsTheVersionOfItsOwnDataIfThatCanJoin) {
   const RepairTarget newer{{2, 19, 1}};
   facts_["h3"]->version = Node(world_, "os-3").version = kNew;
