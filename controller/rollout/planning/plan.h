@@ -18,6 +18,7 @@
 #include "controller/rollout/planning/drain_request.h"
 #include "controller/rollout/planning/inventory.h"
 #include "controller/rollout/planning/paths.h"
+#include "controller/rollout/planning/undo.h"
 #include "controller/rollout/planning/versions/release_lookup.h"
 #include "controller/rollout/planning/world/world.h"
 
@@ -237,49 +238,6 @@ struct PlanRequest {
     return HasTarget() && (kind == Kind::kUpgrade || from_files || companions_only);
   }
   bool operator==(const PlanRequest&) const = default;
-};
-
-// Of a rollback: what it goes back from, and what that costs.
-struct Undo {
-  std::string rollout;
-  int tier = 0;        // 1, 2 or 3 (opensearch.md M4)
-  std::string loss;    // a sentence
-  bool lossy = false;  // the backup lacks something that was acknowledged to a client, or may
-  // Settings that the undone rollout changed and that come back changed → what they were before.
-  std::map<std::string, std::optional<std::string>> settings;
-  std::vector<std::string> policies;    // that it stopped
-  std::vector<std::string> exclusions;  // nodes that it excluded from voting and that still are
-  // Tier 2: index → operations that its primaries had in the copies; nothing where not known.
-  std::optional<std::map<std::string, uint64_t>> operations;
-  std::string copies;  // tier 2: the name of the cold copies that come back
-  // Tier 3: indexes of the snapshot that are known when the plan is made, in the order in which
-  // they come back. After them comes whatever else the snapshot has.
-  std::vector<std::vector<std::string>> restore;
-  // What of the undone rollout the plan rests on (undo_basis.h), compared at the start. Empty in
-  // plans from before it was kept: they do not start.
-  std::map<std::string, std::string> basis;
-  // Of the cluster that runs before the rollback; an earlier tier 3 rollback may have replaced the
-  // one that was backed up. Empty: it did not answer.
-  std::string start_uuid = {};
-  // If the data of every node is replaced: what the cluster contained when that data was saved,
-  // with the repositories that it had last.
-  Inventory expected = {};
-  // Of a revert: the rollback of `rollout` whose retained data returns. It works as tier 2, with
-  // that data as `copies`.
-  std::string reverts = {};
-  // No rollout has left `settings` or `policies` changed, so only restored data can need them.
-  bool nothing_pending = false;
-  // If an earlier rollback has replaced the data already: the first one, whose retained data a
-  // revert returns, and how many documents that data has beyond the snapshot's.
-  std::string first_attempt = {};
-  uint64_t documents_of_first_attempt = 0;
-  bool keeps_writes = false;  // it copies the writes since the backup
-  bool has_writes = false;    // then: there were some when the plan was made, or may have been
-  bool attempt_has_served = false;  // clients may have written since an earlier attempt
-  // If the backup has ISM's index: those that the cluster had when the plan was made.
-  std::vector<std::string> present_indexes = {};
-  std::map<std::string, std::string> transient = {};  // as in Takeover
-  bool operator==(const Undo&) const = default;
 };
 
 // How long the parts of earlier rollouts of the cluster took; what "expected" rests on.
