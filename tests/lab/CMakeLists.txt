@@ -132,6 +132,8 @@ drover_lab_script(lab_restic_lost_host lab-all restic_test.py ${PROJECT_BINARY_D
 drover_lab_script(lab_restic_same_host lab-all restic_test.py ${PROJECT_BINARY_DIR}/bin LongSameHostTest)
 drover_lab_script(lab_restic_repository lab-all restic_faults_test.py ${PROJECT_BINARY_DIR}/bin LongRepositoryTest)
 drover_lab_script(lab_serving lab-all serving_test.py ${PROJECT_BINARY_DIR}/bin LongTest)
+drover_lab_script(lab_safe_defaults lab-all safe_defaults_test.py ${PROJECT_BINARY_DIR}/bin OneHostTest)
+drover_lab_script(lab_silent_host lab-all safe_defaults_test.py ${PROJECT_BINARY_DIR}/bin ThreeHostsTest)
 drover_lab_script(lab_dashboards lab-all dashboards_test.py ${PROJECT_BINARY_DIR}/bin LongTest)
 drover_lab_script(lab_released_state lab-all released_state_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_releases lab-all releases_test.py ${PROJECT_BINARY_DIR}/bin)
