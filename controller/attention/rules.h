@@ -6,11 +6,11 @@
 
 #include "common/rpc/proto_time.h"
 #include "controller/attention/evaluate.h"
+#include "controller/model/operation.h"
 
 namespace drover::attention {
 
-// How long an agent gets to reconnect, also after the controller has started.
-inline constexpr Millis kReconnectGrace = std::chrono::minutes(1);
+using rollout::kReconnectGrace;
 
 void AddRolloutItems(const State& state, Result* result);
 void AddClusterItems(const State& state, Result* result);

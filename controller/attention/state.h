@@ -36,6 +36,7 @@ struct Sample {
   Time at{};
   std::string health, version, error;
   pb::AccessFault access_fault = pb::ACCESS_FAULT_UNSPECIFIED;  // of `error`
+  bool needs_credentials = false;
   std::multiset<std::string> nodes;
   std::optional<pb::ClusterVerdict> verdict;  // a service has none
   std::vector<AilingNode> ailing;
@@ -64,9 +65,10 @@ struct Cluster {
   // Every item about its nodes or its newest rollout recommends these.
   google::protobuf::RepeatedPtrField<pb::Action> next_steps;
   std::map<std::string, std::string>
-      lost_hosts;          // → what its running rollout advises; may be empty
-  uint64_t documents = 0;  // at the end of the newest rollout, if it has counted them
-  bool is_empty = false;   // at a later health check
+      lost_hosts;         // → what its running rollout advises; may be empty
+  std::string filled_at;  // the last rollout that has counted the documents, if it has found any
+  uint64_t documents = 0;
+  bool is_empty = false;  // at a later health check
   // Not while a rollback or a revert runs.
   std::optional<rollout::UnfinishedRestore> unfinished_restore;
   std::vector<rollout::UnkeptWrites> unkept_writes;  // likewise

@@ -15,6 +15,7 @@
 #include "common/base/time.h"
 #include "common/health/node_run.h"
 #include "controller/model/container_comparison.h"
+#include "controller/model/hook_view.h"
 #include "controller/model/kept_rehearsal.h"
 #include "controller/model/node_access.h"
 #include "controller/model/node_facts.h"
@@ -383,6 +384,7 @@ struct ServiceView {
   std::vector<std::string> compose = {};
   std::vector<std::string> unset_variables = {};
   std::vector<PathFault> path_faults = {};
+  std::string return_backup = {};  // the name of its temporary backup; only if it was asked afresh
 };
 
 struct ProjectView {
@@ -408,19 +410,8 @@ struct DiskView {
   bool holds_copies = false;  // cold copies of data volumes go there
 };
 
-// A hook or an action of a host's policy.
-struct HookView {
-  Millis timeout{};
-  bool has_undo = false, reboots = false;
-  bool conditional = false;  // it has `if` or `if_exists`
-  std::string problem = {};  // why the agent would refuse to run it
-  bool operator==(const HookView&) const = default;
-};
-
-struct ActionNeed {
-  bool needed = false;
-  std::string reason = {};  // "/run/reboot-required exists"
-};
+// How long an agent gets to reconnect, also after the controller has started.
+inline constexpr Millis kReconnectGrace = std::chrono::minutes(1);
 
 struct HostView {
   std::string name;
@@ -443,6 +434,7 @@ struct HostView {
   std::map<std::string, HookView> hooks = {}, actions = {};
   std::optional<KeptRehearsal> kept_rehearsal = std::nullopt;
   std::set<std::string> addresses = {};  // IPv4
+  Time awaited_until{};  // it has not connected since the controller's start, and has time for that
 
   const ProjectView* Project(const std::string& project) const;
 };

@@ -322,6 +322,8 @@ bool IsRollingValue(const Engine& e, const std::string& name,
 void ClaimRollingValues(Engine& e);
 // A call that changes the cluster ended with an error: whether and when it lands is not known.
 void NoteLostAnswer(Engine& e);
+// The same for a call of the cleanup, unless it is harmless if it lands late.
+void NoteFailedCleanup(Engine& e, const Action& call);
 // A call that stops the policies has failed and was about to be tried again: it may have landed, or
 // may yet. Of a rollout that leaves meanwhile they are owed. Before `attempts` begins anew.
 void OwePoliciesOfLostAnswer(Engine& e);

@@ -103,6 +103,7 @@ struct ContainerSeen {
   std::string error = {};       // why a fresh read failed
   bool engine_down = false;     // the agent answered, and cannot reach its Docker Engine
   bool outdated = false;        // Compose would create another container; only if it was read fresh
+  std::string return_backup = {};  // as in ServiceView; the same
 };
 // An agent has reported by itself. The event may get lost, so every gate reads the reports too.
 struct ContainersReported {

@@ -30,6 +30,8 @@ class ReturnBackup {
   // Returns the name for the request.
   const std::string& Requested(const RolloutId& rollout, Time now);
   void Taken();
+  // The host has the backup `name`. Another controller may have taken it for this rollout.
+  void Found(const RolloutId& rollout, const std::string& name);
   // `skipped`: the node starts without one.
   void Failed(std::string error, bool skipped);
   // It stays on the host with the log of the failed start, until the next stop replaces it.
