@@ -131,6 +131,7 @@ drover_lab_script(lab_new_host_password lab-all new_host_test.py ${PROJECT_BINAR
 drover_lab_script(lab_restic_lost_host lab-all restic_test.py ${PROJECT_BINARY_DIR}/bin LongLostHostTest)
 drover_lab_script(lab_restic_same_host lab-all restic_test.py ${PROJECT_BINARY_DIR}/bin LongSameHostTest)
 drover_lab_script(lab_restic_repository lab-all restic_faults_test.py ${PROJECT_BINARY_DIR}/bin LongRepositoryTest)
+drover_lab_script(lab_safe_restore lab-all safe_restore_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_serving lab-all serving_test.py ${PROJECT_BINARY_DIR}/bin LongTest)
 drover_lab_script(lab_safe_defaults lab-all safe_defaults_test.py ${PROJECT_BINARY_DIR}/bin OneHostTest)
 drover_lab_script(lab_silent_host lab-all safe_defaults_test.py ${PROJECT_BINARY_DIR}/bin ThreeHostsTest)
