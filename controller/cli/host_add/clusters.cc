@@ -200,6 +200,7 @@ class ClusterRegistrar {
     for (int prompts = 1;; ++prompts) {
       DROVER_ASSIGN_OR_RETURN(const local::Login login, ReadLogin(result.name, user));
       user = login.user;
+      if (has_login) session_.Say("Trying the password on the nodes of " + result.name + ".");
       DROVER_ASSIGN_OR_RETURN(result.password_file,
                               StoreSecret(session_, result.name, "", login.password));
       DROVER_ASSIGN_OR_RETURN(const auto refusal,

@@ -152,6 +152,7 @@ TEST_F(AdminCertificateTest, HostAddTriesAPasswordWithoutIt) {
   options_.password_file = Write("given", "mistyped");
   EXPECT_FALSE(HostAdd().ok());
   EXPECT_EQ(ReadFile(file_.password_file).value(), "first");
+  EXPECT_THAT(output_.str(), HasSubstr("Trying the password on the nodes of shop."));
   Write("given", "second");
   EXPECT_EQ(HostAdd(), OkStatus());
   EXPECT_EQ(ReadFile(file_.password_file).value(), "second");
