@@ -197,8 +197,7 @@ void AddStackProblems(const State& state, const pb::Rollout& rollout, Result* re
   std::vector<std::string> reasons;
   for (const pb::StackProblem& problem : rollout.problems()) {
     // Those have an item of their own.
-    if (!problem.of_writes() || rollout.state() != pb::ROLLOUT_STATE_ROLLED_BACK)
-      reasons.push_back(problem.text());
+    if (!problem.of_writes()) reasons.push_back(problem.text());
   }
   if (reasons.empty()) return;
   const ItemText text = TextOf(rollout, " stack", "has left a problem", Joined(reasons, "; "));

@@ -9,6 +9,7 @@ void AddUnkeptWritesItems(const State& state, Result* result) {
   constexpr size_t kMostProblems = 5;
   for (const auto& [name, cluster] : state.clusters) {
     for (const rollout::UnkeptWrites& writes : cluster.unkept_writes) {
+      if (writes.is_open) continue;  // it has an item of its own
       std::vector<std::string> reasons = writes.problems;
       if (reasons.size() > kMostProblems) {
         reasons.resize(kMostProblems);

@@ -4,7 +4,6 @@
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/new_id.h"
 #include "controller/driver/targets.h"
-#include "controller/driver/unkept_writes.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/hooks/hook_undo.h"
@@ -12,6 +11,7 @@
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/rollback/unkept_history.h"
 
 namespace drover::driver {
 namespace {
@@ -39,7 +39,8 @@ StatusOr<rollout::World> LiveCoordinator::ObserveForPlan(const rollout::PlanRequ
                                                   .version = rollout::LowestVersion(nodes.cluster),
                                                   .home = HomeOfNodes(nodes.cluster)});
   DROVER_ASSIGN_OR_RETURN(world.unfinished_restore, UnfinishedRestoreOf(request.cluster));
-  DROVER_ASSIGN_OR_RETURN(world.unkept_writes, LoadUnkeptWrites(store_, request.cluster));
+  DROVER_ASSIGN_OR_RETURN(const auto history, LoadHistory(store_, request.cluster));
+  world.unkept_writes = FindUnkeptWrites(history);
   if (!spec.hooks.empty()) {
     DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, 1));
     if (!newest.empty() && rollout::HasEnded(newest.front().phase)) {

@@ -1,6 +1,5 @@
 #include "controller/driver/unkept_writes.h"
 
-#include "controller/driver/find_rollout.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/rollback/revert_plan.h"
 
@@ -32,18 +31,6 @@ StatusOr<rollout::WritesUpdated> ReplayEvents(store::RolloutStore& store,
 }
 
 }  // namespace
-
-StatusOr<std::vector<rollout::UnkeptWrites>> LoadUnkeptWrites(store::RolloutStore& store,
-                                                              const std::string& cluster) {
-  DROVER_ASSIGN_OR_RETURN(
-      const auto rollbacks,
-      store.FindEntries({.cluster = cluster,
-                         .ended_as = {rollout::Phase::kRolledBack, rollout::Phase::kAborted},
-                         .limit = 1}));
-  if (rollbacks.empty()) return std::vector<rollout::UnkeptWrites>();
-  DROVER_ASSIGN_OR_RETURN(const auto history, LoadHistory(store, cluster));
-  return FindUnkeptWrites(history);
-}
 
 StatusOr<std::map<RolloutId, rollout::WritesUpdated>> ReadWritesFromEvents(
     store::RolloutStore& store) {

@@ -11,10 +11,6 @@
 
 namespace drover::driver {
 
-// Decodes nothing if the cluster has had no rollback.
-StatusOr<std::vector<rollout::UnkeptWrites>> LoadUnkeptWrites(store::RolloutStore& store,
-                                                              const std::string& cluster);
-
 // A migration: release 0.1.0 recorded only in events of the fleet what became of a rollback's
 // writes.
 StatusOr<std::map<RolloutId, rollout::WritesUpdated>> ReadWritesFromEvents(

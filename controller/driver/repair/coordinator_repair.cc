@@ -16,11 +16,13 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/health/dependencies.h"
 #include "controller/rollout/planning/snapshots/unfinished_restore.h"
+#include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/repair/serving_advice.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/unkept_history.h"
 #include "controller/rollout/route/situation.h"
 
 namespace drover::driver {
@@ -288,6 +290,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
         SearchRepair(agents_, draft, world, rollout::ParseVersion(request.to_version), &report));
   TryTargetOfUpgrade(agents_, draft, world, request, &report);
   if (report.plan) {
+    CheckUnkeptWrites(*report.plan, FindUnkeptWrites(history), &report.plan->checks);
     DROVER_RETURN_IF_ERROR(store_.SavePlan(*report.plan));
   } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable) ||
              std::ranges::any_of(report.nodes, HasLostData)) {

@@ -107,10 +107,10 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
   DROVER_ASSIGN_OR_RETURN(const auto spec, parts.parse_cluster_file(record.file, cluster));
   DROVER_ASSIGN_OR_RETURN(const auto history, driver::LoadHistory(*parts.rollouts, cluster));
   KeepPlan plan{cluster, {}};
-  const rollout::Rollout* rollback = LatestRollback(history);
+  const rollout::Rollout* rollback = history.LatestRollback();
   const rollout::Rollout* upgrade =
       rollback ? history.Find(rollback->plan->undo->rollout) : nullptr;
-  if (upgrade == nullptr) return plan;
+  if (upgrade == nullptr || !HasEnded(rollback->phase)) return plan;
   for (const rollout::UnkeptWrites& earlier : FindUnkeptWrites(history)) {
     if (!earlier.is_latest)
       plan.shown.add_notes("this does not cover the writes that the earlier rollback " +

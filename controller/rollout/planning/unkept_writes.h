@@ -12,6 +12,7 @@ struct UnkeptWrites {
   std::vector<std::string> problems = {};  // of the last copy
   bool is_latest = false;                  // no upgrade or other rollback has come since
   bool can_copy = false;
+  bool is_open = false;  // the rollback, which copies them if it continues
 };
 
 }  // namespace drover::rollout

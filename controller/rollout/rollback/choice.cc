@@ -12,7 +12,6 @@
 #include "controller/rollout/rollback/current_nodes.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_refusal.h"
-#include "controller/rollout/rollback/unkept_history.h"
 #include "controller/rollout/step.h"
 
 namespace drover::rollout {
@@ -84,9 +83,9 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
   };
   DROVER_RETURN_IF_ERROR(explained(CheckUndoable(upgrade)));
   if (tier == 0 && HasNothingToUndo(upgrade, world)) {
-    // A repair has started the nodes on the data of a rollback that was closed.
-    if (const Rollout* last = LatestRollback(history);
-        last != nullptr && last->phase != Phase::kRolledBack &&
+    // The nodes were started on the data of a rollback that was closed.
+    if (const Rollout* last = history.LatestRollback();
+        last != nullptr && last->plan->undo->rollout == id && HasEnded(last->phase) &&
         last->writes.state == WritesState::kWaiting) {
       return FailedPrecondition(
           "rollback " + last->id.str() +

@@ -85,10 +85,10 @@ Undo ReversedUndo(const Rollout& rollback) {
   undo.loss =
       undo.lossy ? "loses what was written since the rollback replaced the data" : "no loss";
   // The rollback has left the data as the backups or the snapshot had it.
-  if (rollback.phase == Phase::kRolledBack)
-    undo.operations = before.tier == 3 || rollback.writes.closing != Closing::kNone
-                          ? rollback.backups.operations()
-                          : before.operations;
+  const bool is_filled = before.tier == 3 || rollback.writes.closing != Closing::kNone;
+  undo.operations = is_filled && rollback.phase == Phase::kRolledBack
+                        ? rollback.backups.operations()
+                        : before.operations;
   undo.settings = rollback.cleanup.SettingsToRestore();
   undo.settings.insert(before.settings.begin(), before.settings.end());
   undo.transient = rollback.cleanup.LostTransient();

@@ -15,10 +15,6 @@ inline constexpr char kWritesKeptEvent[] = "writes.kept";
 // Whether it belongs to its version, so that its writes are not copied.
 bool IsSystemIndex(const std::string& name, const IndexMarks& index);
 
-// The one whose writes can be copied. Null if the last upgrade is in effect. The owner may have
-// gone on to roll back an earlier upgrade.
-const Rollout* LatestRollback(const UpgradeHistory& history);
-
 // Newest first. A revert brings them back.
 std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history);
 

@@ -8,6 +8,7 @@
 #include "controller/rollout/control.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/planning/versions/releases.h"
+#include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_refusal.h"
@@ -264,6 +265,26 @@ const Rollout* UpgradeHistory::LastRestorable(bool only_upgrades) const {
     return (!only_upgrades || one.plan->ChangesVersion()) && CanRollBack(one.id.str());
   });
   return found == rollouts_.end() ? nullptr : &*found;
+}
+
+std::vector<const Rollout*> UpgradeHistory::RollbacksInEffect() const {
+  std::vector<const Rollout*> rollbacks;
+  std::set<std::string> decided;  // by their newest attempt or revert
+  for (const Rollout& one : rollouts_) {
+    const bool is_finished = one.phase == Phase::kRolledBack;
+    if (!one.plan->undo || (!is_finished && !NewImageRan(one) && !HasReplacedData(one))) continue;
+    if (!decided.insert(UpgradeIdOf(one)).second || one.plan->Reverts()) continue;
+    if (is_finished || (one.plan->StopsAll() && HasReplacedData(one) && !LacksSnapshotData(one)))
+      rollbacks.push_back(&one);
+  }
+  return rollbacks;
+}
+
+const Rollout* UpgradeHistory::LatestRollback() const {
+  const std::vector<const Rollout*> rollbacks = RollbacksInEffect();
+  if (rollbacks.empty()) return nullptr;
+  const bool is_overtaken = std::any_of(rollouts_.data(), rollbacks.front(), HasUpgradedNodes);
+  return is_overtaken ? nullptr : rollbacks.front();
 }
 
 std::optional<UnfinishedRestore> UpgradeHistory::FindUnfinishedRestore() const {

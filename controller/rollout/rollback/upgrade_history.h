@@ -68,6 +68,12 @@ class UpgradeHistory {
   // The newest one that can be rolled back. A repair that kept the version has backups too.
   [[nodiscard]] const Rollout* LastRestorable(bool only_upgrades) const;
 
+  // Those whose restored data the cluster has gone on with, newest first. One that is not finished
+  // counts once it has put the backup in place.
+  [[nodiscard]] std::vector<const Rollout*> RollbacksInEffect() const;
+  // The first of those, unless an upgrade has come since.
+  [[nodiscard]] const Rollout* LatestRollback() const;
+
   // The rollback that has emptied the cluster, unless a later rollout has given it data or has
   // upgraded it as it is.
   [[nodiscard]] std::optional<UnfinishedRestore> FindUnfinishedRestore() const;

@@ -86,12 +86,4 @@ std::string DescribeNothingToRollBack(const Situation& now) {
               : ". Drover has not upgraded it, so it has no backup from just before that version.");
 }
 
-std::string DescribeEndByNewPlan(const Rollout& open, const PlanRequest& request) {
-  const bool leaves_writes = open.writes.state == WritesState::kWaiting && NewImageRan(open) &&
-                             request.kind == Kind::kUpgrade && !request.repair;
-  return leaves_writes ? " The new plan ends it before it has copied the writes since the backup, "
-                         "which can no longer be kept after an upgrade. "
-                       : " The new plan ends it. ";
-}
-
 }  // namespace drover::rollout

@@ -20,9 +20,6 @@ std::string DescribeWaitOf(const Rollout& open);
 std::string DescribeLostHosts(const Situation& now);
 std::string DescribeNothingToRollBack(const Situation& now);
 
-// It begins and ends with a space.
-std::string DescribeEndByNewPlan(const Rollout& open, const PlanRequest& request);
-
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROUTE_DESCRIPTIONS_H_

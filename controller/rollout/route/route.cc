@@ -285,7 +285,7 @@ class Router {
 
   [[nodiscard]] Route EndingOpen(Route route) const {
     if (open_ == nullptr) return route;
-    route.text = DescribeOpen() + DescribeEndByNewPlan(*open_, request_) + route.text;
+    route.text = DescribeOpen() + " The new plan ends it. " + route.text;
     return WithConsent(std::move(route));
   }
 

@@ -60,24 +60,26 @@ std::vector<std::string> ObjectsThatWouldBeLost(const Undo& undo, const Inventor
   return objects;
 }
 
+}  // namespace
+
 // The copy and the revert both belong to the latest rollback.
-void CheckUnkeptWrites(const Plan& plan, const World& world, std::vector<CheckResult>* checks) {
-  const auto unkept = std::ranges::find(world.unkept_writes, true, &UnkeptWrites::is_latest);
-  if (unkept == world.unkept_writes.end() || plan.request.kind != Kind::kUpgrade ||
-      !plan.ChangesImages())
+void CheckUnkeptWrites(const Plan& plan, const std::vector<UnkeptWrites>& writes,
+                       std::vector<CheckResult>* checks) {
+  const auto unkept = std::ranges::find(writes, true, &UnkeptWrites::is_latest);
+  if (unkept == writes.end() || plan.request.kind != Kind::kUpgrade || !plan.ChangesImages())
     return;
   const std::string evidence = "after this upgrade, the writes that rollback " + unkept->rollback +
                                " lost can no longer be kept";
+  const std::string keep = "to keep them first: ";
   const std::string remedy =
-      (unkept->can_copy ? "to keep them first: " + printed::KeepWrites(plan.spec.name) + "; "
-                        : "") +
-      "to give them up: " + printed::GiveUpWrites(unkept->rollback);
+      unkept->is_open
+          ? keep + printed::Rollback(plan.spec.name) + " --continue"
+          : (unkept->can_copy ? keep + printed::KeepWrites(plan.spec.name) + "; " : "") +
+                "to give them up: " + printed::GiveUpWrites(unkept->rollback);
   checks->push_back(
       Judge({.id = "U4", .title = "Writes in retained data", .repeat = Repeat::kOnce},
             plan.request.unattended ? Block(evidence, remedy) : Warn(evidence, remedy), {}));
 }
-
-}  // namespace
 
 CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
   constexpr size_t kMostEdits = 20;
@@ -118,7 +120,7 @@ CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& 
 }
 
 void AddUnattendedChecks(const Plan& plan, const World& world, std::vector<CheckResult>* checks) {
-  CheckUnkeptWrites(plan, world, checks);
+  CheckUnkeptWrites(plan, world.unkept_writes, checks);
   if (!plan.request.unattended) return;
   checks->push_back(CheckOnlyImageChanges(plan, world));
   if (plan.undo || plan.members.empty()) return;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/planning/unkept_writes.h"
 
 namespace drover::rollout {
 
@@ -14,6 +15,10 @@ inline constexpr char kProvenReturnCheck[] = "U2";
 // Unless the request is unattended, it only warns of what U4 would block. The plan has its
 // safeguards already.
 void AddUnattendedChecks(const Plan& plan, const World& world, std::vector<CheckResult>* checks);
+
+// U4 alone, for a repair.
+void CheckUnkeptWrites(const Plan& plan, const std::vector<UnkeptWrites>& writes,
+                       std::vector<CheckResult>* checks);
 
 // U1 alone, for the plan's nodes and companions.
 CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world);
