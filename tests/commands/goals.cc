@@ -76,9 +76,6 @@ bool NeedsOwner(const Owner& owner, const Sequence& sequence) {
     });
   }
   if (sequence.goal != "rollback") return false;
-  // A backup of stopped nodes has no marks, so the owner must give the later writes up.
-  if (says("has not recorded where its backup ends") && says("--discard-writes"))
-    return absl::StrContains(owner.transcript, "\nSearch is up, on ");
   // Older backups lack what the version in between has written.
   if ((says("Drover has not upgraded") || says("Drover did not upgrade")) &&
       IsChangedByHand(sequence))

@@ -18,17 +18,18 @@ constexpr Millis kCopyTime{4'000};
 rollout::CopyPreview SiteCopier::Preview(const rollout::Plan& plan,
                                          const rollout::World& /*world*/) {
   rollout::CopyPreview preview;
-  preview.obstacle = Message(jobs::CheckMarks(plan));
+  preview.obstacle = Message(jobs::CheckPlannedMarks(plan));
   return preview;
 }
 
 StatusOr<std::optional<rollout::CopyResult>> SiteCopier::Perform(const rollout::Rollout& rollback,
                                                                  rollout::CopyStage stage,
-                                                                 bool* is_open) {
+                                                                 rollout::CopyEnded* ended) {
   const rollout::Plan& plan = *rollback.plan;
   Site& site = *std::ranges::find(fleet_.sites, plan.spec.name, &Site::name);
   site.Ship();
-  DROVER_RETURN_IF_ERROR(jobs::CheckMarks(plan));
+  const bool reads_marks = jobs::MustReadMarks(rollback, stage);
+  if (!reads_marks) DROVER_RETURN_IF_ERROR(jobs::CheckMarks(MarksOfBackup(rollback)));
   const std::string undone = plan.undo.value_or(rollout::Undo()).rollout;
   DROVER_ASSIGN_OR_RETURN(const auto history, driver::LoadHistory(store_, site.name, undone));
   DROVER_ASSIGN_OR_RETURN(const auto sources, jobs::PlanRetainedSources(history, rollback, {}));
@@ -42,11 +43,16 @@ StatusOr<std::optional<rollout::CopyResult>> SiteCopier::Perform(const rollout::
       return FailedPrecondition("its temporary node has exited with code 1");
     retained[host.index()] = data->second.volume;
   }
-  *is_open = StartsClosed(rollback) && site.cluster.IsOpen();
-  if (*is_open) return FailedPrecondition("the cluster is open to clients");
+  ended->is_open = StartsClosed(rollback) && site.cluster.IsOpen();
+  if (ended->is_open) return FailedPrecondition("the cluster is open to clients");
   if (!site.cluster.HasManager()) return Unavailable("connection refused");
-  return site.cluster.CopyWrites(retained, plan.ClusterUuid(),
-                                 stage == rollout::CopyStage::kClosed);
+  if (reads_marks) {
+    ended->backup = site.cluster.Marks();
+    return std::optional(rollback.writes.copy);
+  }
+  // A repair has not seen the cluster, whose volume backups keep its UUID.
+  const std::string uuid = plan.ClusterUuid().empty() ? site.cluster.uuid() : plan.ClusterUuid();
+  return site.cluster.CopyWrites(retained, uuid, stage == rollout::CopyStage::kClosed);
 }
 
 void SiteCopier::Copy(const rollout::Rollout& rollback, const rollout::ActionId& id,
@@ -61,7 +67,7 @@ void SiteCopier::Copy(const rollout::Rollout& rollback, const rollout::ActionId&
         std::ranges::count(now->outstanding, id, &rollout::Outstanding::id) == 0)
       return;
     rollout::CopyEnded ended{id, rollback.writes.copy};
-    const auto copy = Perform(rollback, stage, &ended.is_open);
+    const auto copy = Perform(rollback, stage, &ended);
     if (copy.ok() && !copy->has_value()) return Copy(rollback, id, stage, report);
     if (copy.ok()) ended.copy = copy->value_or(ended.copy);
     ended.error = Message(copy.status());

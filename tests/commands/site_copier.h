@@ -24,7 +24,8 @@ class SiteCopier final : public driver::WriteCopier {
  private:
   // No value while it waits for a primary.
   StatusOr<std::optional<rollout::CopyResult>> Perform(const rollout::Rollout& rollback,
-                                                       rollout::CopyStage stage, bool* is_open);
+                                                       rollout::CopyStage stage,
+                                                       rollout::CopyEnded* ended);
 
   Fleet& fleet_;
   SiteHosts& hosts_;

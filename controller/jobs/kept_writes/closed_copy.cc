@@ -269,8 +269,12 @@ class ClosedCopier {
       if (failed_.contains(name)) continue;
       const StatusOr<NodeAccess> access = order_.retained.Open(shard.node, name);
       if (!order_.retained.IsOpen(shard.node)) return access.status();
-      const ClosedShardOrder order{IndexOf(name), shard, only_adds || writable_.contains(name),
-                                   only_adds, std::bind_front(&ClosedCopier::GoOn, this)};
+      const ClosedShardOrder order{IndexOf(name),
+                                   shard,
+                                   only_adds || writable_.contains(name),
+                                   only_adds,
+                                   std::bind_front(&ClosedCopier::GoOn, this),
+                                   order_.checks_marks};
       DROVER_RETURN_IF_ERROR(
           Judge(name, access.ok() ? CopyClosedShard(*access, live_, order, &results_[name])
                                   : access.status()));

@@ -18,6 +18,7 @@ struct ClosedCopyOrder {
   rollout::Version version;  // of `live`
   // Is called before each write, also to wait for `delay`. An error ends the copy.
   std::function<Status(Millis delay, uint64_t done, uint64_t total)> go_on;
+  bool checks_marks = false;  // see ClosedShardOrder
 };
 
 // It may be repeated at any point. An error says why it has broken off; `copy` then has the rest.

@@ -35,11 +35,11 @@ class ClosedShardCopier {
       : retained_(retained), live_(live), order_(order), result_(*result) {}
 
   Status Run() {
-    const uint64_t mark = order_.shard.backup.operations;
-    DROVER_ASSIGN_OR_RETURN(const uint64_t seen, CopyAboveMark());
+    DROVER_ASSIGN_OR_RETURN(const uint64_t mark, SharedOperations());
+    DROVER_ASSIGN_OR_RETURN(const uint64_t seen, CopyAbove(mark));
     // A deletion takes a sequence number too, and leaves no document with it.
     if (order_.only_adds || order_.shard.backup == rollout::ShardMark() ||
-        seen == order_.shard.retained.operations - mark)
+        (seen == order_.shard.retained.operations - mark && !order_.checks_mark))
       return OkStatus();
     DROVER_ASSIGN_OR_RETURN(bool has_more, HasMoreDocuments());
     if (!has_more) return OkStatus();
@@ -68,11 +68,35 @@ class ClosedShardCopier {
     return target;
   }
 
-  StatusOr<uint64_t> CopyAboveMark() {
+  StatusOr<json> Search(opensearch::RestClient& client, const json& search) const {
+    return AskForDocuments(
+        client, "POST",
+        IndexPath() + "/_search?allow_partial_search_results=false&" + SearchOptions(),
+        opensearch::Dump(search));
+  }
+
+  // None if the retained shard has used a number below the mark after the backup.
+  StatusOr<uint64_t> SharedOperations() {
+    const rollout::ShardMark& mark = order_.shard.backup;
+    if (!order_.checks_mark || mark.operations == 0) return mark.operations;
+    DROVER_ASSIGN_OR_RETURN(const auto retained, retained_(/*has_failed=*/false));
+    DROVER_ASSIGN_OR_RETURN(const json answer,
+                            Search(*retained, {{"size", 1},
+                                               {"_source", false},
+                                               {"seq_no_primary_term", true},
+                                               {"query", OperationsBetween(0, mark.operations)},
+                                               {"sort", {{"_seq_no", "desc"}}}}));
+    const json& last = At(answer, {"hits", "hits"});
+    const bool is_later =
+        !last.empty() && opensearch::Unsigned(At(last.front(), {"_primary_term"})) > mark.term;
+    return is_later ? 0 : mark.operations;
+  }
+
+  StatusOr<uint64_t> CopyAbove(uint64_t mark) {
     return ForEachPage(
         retained_,
-        {order_.index.name, order_.index.settings, order_.shard.shard,
-         order_.shard.backup.operations, order_.shard.retained.operations},
+        {order_.index.name, order_.index.settings, order_.shard.shard, mark,
+         order_.shard.retained.operations},
         [this](Documents page) {
           return order_.index.stream.empty() ? WriteVersions(std::move(page))
                                              : WriteToStream(std::move(page));
@@ -202,12 +226,7 @@ class ClosedShardCopier {
     const json search = {{"size", 0},
                          {"query", OperationsBetween(from, to)},
                          {"aggs", {{"numbers", {{"histogram", buckets}}}}}};
-    DROVER_ASSIGN_OR_RETURN(
-        const json answer,
-        AskForDocuments(
-            client, "POST",
-            IndexPath() + "/_search?allow_partial_search_results=false&" + SearchOptions(),
-            opensearch::Dump(search)));
+    DROVER_ASSIGN_OR_RETURN(const json answer, Search(client, search));
     std::map<uint64_t, uint64_t> counts;
     for (const json& bucket : At(answer, {"aggregations", "numbers", "buckets"})) {
       counts[static_cast<uint64_t>(opensearch::Number(At(bucket, {"key"})))] =

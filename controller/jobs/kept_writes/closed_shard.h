@@ -21,6 +21,9 @@ struct ClosedShardOrder {
   bool only_adds = false;
   // Is called before each request, also to wait for `delay`. An error ends the copy.
   std::function<Status(Millis delay)> go_on = {};
+  // The mark is from after the restore, so it can include operations that the retained shard has
+  // never had: those of a plugin, and unacknowledged ones of another copy.
+  bool checks_mark = false;
 };
 
 // Keeps their routing and versions. Adds to the counts of `result`, and may be repeated.

@@ -73,18 +73,28 @@ Status CheckHostsForCopy(const rollout::ClusterSpec& spec, const rollout::World&
 
 }  // namespace
 
-Status CheckMarks(const rollout::Plan& rollback) {
-  if (rollback.undo && rollback.undo->expected.marks.is_read) return OkStatus();
+Status CheckMarks(const rollout::WriteMarks& backup) {
+  if (backup.is_read) return OkStatus();
   return FailedPrecondition(
       "the upgrade has not recorded where its backup ends, because the cluster was down then, or "
-      "an "
-      "earlier release of Drover ran it");
+      "an earlier release of Drover ran it");
+}
+
+Status CheckPlannedMarks(const rollout::Plan& rollback) {
+  return !rollback.undo || LacksMarksOfVolumes(rollback)
+             ? OkStatus()
+             : CheckMarks(rollback.undo->expected.marks);
+}
+
+bool MustReadMarks(const rollout::Rollout& rollback, rollout::CopyStage stage) {
+  return stage != rollout::CopyStage::kOpen && LacksMarksOfVolumes(*rollback.plan) &&
+         !rollback.writes.backup.is_read;
 }
 
 rollout::CopyPreview PreviewCopy(const Parts& parts, const rollout::Plan& plan,
                                  const rollout::World& world) {
   rollout::CopyPreview preview;
-  Status status = CheckMarks(plan);
+  Status status = CheckPlannedMarks(plan);
   status.Update(CheckHostsForCopy(plan.spec, world));
   if (status.ok() && plan.undo && world.cluster_error.empty()) {
     const std::shared_ptr<opensearch::RestClient> live = parts.rest_client(plan.spec);
@@ -92,9 +102,10 @@ rollout::CopyPreview PreviewCopy(const Parts& parts, const rollout::Plan& plan,
     status = CheckCopyPermissions(*live, world.cluster);
     preview.needs_admin_certificate = status.code() == StatusCode::kPermissionDenied;
     // The cluster may be one that an earlier attempt has filled.
-    const Status seen = status.ok() && plan.undo->first_attempt.empty()
-                            ? PreviewChanges(*live, plan.undo->expected.marks, &preview.not_kept)
-                            : OkStatus();
+    const Status seen =
+        status.ok() && plan.undo->first_attempt.empty() && !LacksMarksOfVolumes(plan)
+            ? PreviewChanges(*live, plan.undo->expected.marks, &preview.not_kept)
+            : OkStatus();
     if (!seen.ok()) preview.not_kept.push_back("perhaps more: " + Message(seen));
     if (status.code() == StatusCode::kUnavailable) status = OkStatus();  // nothing is known
   }
@@ -118,13 +129,13 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
   }
   const rollout::Undo& undo = *rollback->plan->undo;
   plan.writes = rollback->writes;
-  plan.marks = undo.expected.marks;
+  plan.marks = MarksOfBackup(*rollback);
   plan.shown.set_rollback(rollback->id.str());
   plan.shown.set_is_complete(
       plan.writes.state == rollout::WritesState::kKept ||
       (plan.writes.state == rollout::WritesState::kUnrecorded && !undo.lossy));
   if (plan.shown.is_complete()) return plan;
-  DROVER_RETURN_IF_ERROR(CheckMarks(*rollback->plan));
+  DROVER_RETURN_IF_ERROR(CheckMarks(plan.marks));
   DROVER_ASSIGN_OR_RETURN(const rollout::World world, parts.coordinator->Observe(cluster));
   DROVER_RETURN_IF_ERROR(CheckHostsForCopy(spec, world));
   if (!world.cluster_error.empty()) return Unavailable(world.cluster_error);

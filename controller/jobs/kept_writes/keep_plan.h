@@ -38,7 +38,11 @@ rollout::CopyPreview PreviewCopy(const Parts& parts, const rollout::Plan& plan,
                                  const rollout::World& world);
 
 // Nothing can be copied without them.
-Status CheckMarks(const rollout::Plan& rollback);
+Status CheckMarks(const rollout::WriteMarks& backup);
+// The same, unless the rollback is going to read them.
+Status CheckPlannedMarks(const rollout::Plan& rollback);
+// Whether that comes first. A copy changes them, so the rollback has to store them before it.
+bool MustReadMarks(const rollout::Rollout& rollback, rollout::CopyStage stage);
 
 }  // namespace drover::jobs
 

@@ -65,6 +65,15 @@ Status AwaitPrimaries(opensearch::RestClient& live, const std::function<Status(M
   }
 }
 
+StatusOr<rollout::WriteMarks> ReadRestoredMarks(opensearch::RestClient& live) {
+  DROVER_ASSIGN_OR_RETURN(auto marks, ReadWriteMarks(live, opensearch::Checkpoint::kLocal));
+  // The start has begun another term.
+  for (auto& [name, index] : marks.indexes) {
+    for (rollout::ShardMark& shard : index.shards) shard.term -= std::min<uint64_t>(shard.term, 1);
+  }
+  return marks;
+}
+
 }  // namespace
 
 struct CopyOrder {
@@ -140,7 +149,8 @@ class RollbackCopier::Session {
     while (const std::optional<CopyOrder> order = Take()) {
       rollout::CopyEnded ended{order->id, order->rollback.writes.copy};
       const Status status = Perform(*order, &ended);
-      const bool is_closed_copy = status.ok() && order->stage == rollout::CopyStage::kClosed;
+      const bool is_closed_copy =
+          status.ok() && order->stage == rollout::CopyStage::kClosed && !ended.backup.is_read;
       if (!status.ok() || order->stage == rollout::CopyStage::kOpen) retained_.reset();
       ended.error = Message(status);
       if (!status.ok()) LogWarning("api", "rollback " + rollback_.str() + ": " + ended.error);
@@ -196,7 +206,8 @@ class RollbackCopier::Session {
 
   Status Perform(const CopyOrder& order, rollout::CopyEnded* ended) try {
     const rollout::Rollout& rollback = order.rollback;
-    DROVER_RETURN_IF_ERROR(CheckMarks(*rollback.plan));
+    const bool reads_marks = MustReadMarks(rollback, order.stage);
+    if (!reads_marks) DROVER_RETURN_IF_ERROR(CheckMarks(MarksOfBackup(rollback)));
     const auto wait = std::bind_front(&Session::Wait, this);
     if (!retained_) {
       const std::string undone = rollback.plan->undo.value_or(rollout::Undo()).rollout;
@@ -212,13 +223,17 @@ class RollbackCopier::Session {
         .cluster = rollback.plan->spec.name,
         .shown = {},
         .version = rollout::ParseVersion(rollback.plan->Target()).value_or(rollout::Version()),
-        .marks = rollback.plan->undo.value_or(rollout::Undo()).expected.marks,
+        .marks = MarksOfBackup(rollback),
         .writes = rollback.writes};
     DROVER_ASSIGN_OR_RETURN(plan.live, Connect(order, ended));
     DROVER_RETURN_IF_ERROR(AwaitPrimaries(*plan.live, [this](Millis delay) {
       retained_->KeepAlive();
       return Wait(delay);
     }));
+    if (reads_marks) {
+      DROVER_ASSIGN_OR_RETURN(ended->backup, ReadRestoredMarks(*plan.live));
+      return OkStatus();
+    }
     DROVER_ASSIGN_OR_RETURN(plan.watermark, ReadHighWatermark(*plan.live));
     const bool mirrors =
         order.stage == rollout::CopyStage::kClosed || !rollback.writes.copy.deferred.empty();
@@ -240,7 +255,8 @@ class RollbackCopier::Session {
       order.report(rollout::CopyProgressed{order.id, done, total});
       return CheckDisks(*plan.live, plan.watermark);
     };
-    const ClosedCopyOrder copy{*retained_, *plan.live, plan.marks, plan.version, go_on};
+    const ClosedCopyOrder copy{*retained_,   *plan.live, plan.marks,
+                               plan.version, go_on,      plan.writes.backup.is_read};
     return order.stage == rollout::CopyStage::kClosed ? CopyWhileClosed(copy, &ended->copy)
                                                       : CopyDeferred(copy, &ended->copy);
   }

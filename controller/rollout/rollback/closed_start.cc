@@ -65,7 +65,8 @@ Flow AwaitAllAgents(Engine& e) {
 void RequestCopy(Engine& e, CopyStage stage) {
   if (AwaitAllAgents(e) == Flow::kWait) return;
   e.r().progress_at.reset();
-  if (e.r().attempts == 0 && e.r().writes.state == WritesState::kWaiting) {
+  if (e.r().attempts == 0 && e.r().writes.state == WritesState::kWaiting &&
+      MarksOfBackup(e.r()).is_read) {
     e.Say("writes.copying", stage == CopyStage::kClosed
                                 ? "Copying the writes since the backup, while clients are kept out"
                                 : "Copying the writes since the backup, while search is up");
@@ -239,6 +240,10 @@ void OnCopyEnded(Engine& e, const CopyEnded& ended) {
     e.Say("rollback.opened", "the cluster was opened to clients by somebody else");
     writes.was_opened = true;
     writes.copy = ended.copy;
+    return;
+  }
+  if (ended.backup.is_read) {
+    writes.backup = ended.backup;
     return;
   }
   // A lost agent has a timeout of its own.

@@ -81,10 +81,20 @@ std::vector<std::string> ChangedPluginIndexes(const WriteMarks& before, const Wr
   return names;
 }
 
+const WriteMarks& MarksOfBackup(const Rollout& rollback) {
+  const std::optional<Undo>& undo = rollback.plan->undo;
+  return undo && undo->expected.marks.is_read ? undo->expected.marks : rollback.writes.backup;
+}
+
+bool LacksMarksOfVolumes(const Plan& plan) {
+  return plan.undo && plan.undo->tier == 2 && !plan.undo->expected.marks.is_read;
+}
+
 bool MayHaveWrites(const Plan& plan, const std::vector<MemberState>& states, const World& world) {
   const Inventory& backup = plan.undo->expected;
-  if (!world.contents.marks.is_read || !backup.marks.is_read)
+  if (!world.contents.marks.is_read)
     return plan.undo->lossy || !WhyNotLossless(plan, states, world).empty();
+  if (!backup.marks.is_read) return true;
   const SectionChanges objects =
       CompareSection(kMetadataSection, backup, TakeInventory(plan.spec, world));
   return HaveClientsWritten(backup.marks, world.contents.marks) || !objects.added.empty() ||

@@ -18,6 +18,11 @@ struct CopyPreview {
   std::vector<std::string> not_kept = {};  // "INDEX: REASON"
 };
 
+// Where the backup ends. Not read if neither the upgrade nor the rollback has recorded that.
+const WriteMarks& MarksOfBackup(const Rollout& rollback);
+// Whether the closed cluster has to show them, on its restored volumes.
+bool LacksMarksOfVolumes(const Plan& plan);
+
 // False only if no client has changed anything that a copy would keep. `states` is empty before the
 // rollback starts.
 bool MayHaveWrites(const Plan& plan, const std::vector<MemberState>& states, const World& world);

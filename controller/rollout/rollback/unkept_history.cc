@@ -12,7 +12,7 @@ namespace {
 bool MayHaveClientsWrites(const Rollout& rollback) {
   const Undo& undo = *rollback.plan->undo;
   if (!rollback.inventory || !rollback.inventory->marks.is_read || !undo.first_attempt.empty() ||
-      !rollback.writes.copy.problems.empty())
+      !undo.expected.marks.is_read || !rollback.writes.copy.problems.empty())
     return true;
   return HaveClientsWritten(undo.expected.marks, rollback.inventory->marks);
 }
@@ -28,8 +28,9 @@ std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history) {
   for (const Rollout* one : history.RollbacksInEffect()) {
     if (one->writes.state != WritesState::kWaiting || !MayHaveClientsWrites(*one)) continue;
     const bool is_latest = one == history.LatestRollback();
-    found.push_back({one->id.str(), one->writes.copy.problems, is_latest,
-                     is_latest && !one->writes.copy.is_final, !HasEnded(one->phase)});
+    const bool can_copy = is_latest && !one->writes.copy.is_final && MarksOfBackup(*one).is_read;
+    found.push_back(
+        {one->id.str(), one->writes.copy.problems, is_latest, can_copy, !HasEnded(one->phase)});
   }
   return found;
 }
