@@ -239,18 +239,15 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
     return offer->Ask({Request::kApprove, "", ""}, "Goes past " + rollout.reason + ".");
   }
   if (MustGoOnOrBack(rollout)) {
-    return offer->Ask(resume, "Continues after your fix; the cluster cannot stay as it is.",
-                      CostOfOutdatedBackups(rollout));
+    return offer->Ask(resume, "Continues after your fix; the cluster cannot stay as it is.");
   }
   if (failed.empty()) {
     const PauseCause cause = PauseCauseOf(rollout);
     const bool broken = cause == PauseCause::kFailure;
-    std::vector<std::string> costs = {CostOfOutdatedBackups(rollout)};
-    if (!rollout.plan->spec.windows.empty() && ResumesOnlyInWindow(rollout))
-      costs.emplace_back("needs an open maintenance window, or --outside-window --reason TEXT");
-    std::erase(costs, "");
-    offer->Ask(resume, broken ? "Tries again, after your fix." : "Continues the rollout.",
-               Joined(costs, "; it "));
+    const bool needs_window = !rollout.plan->spec.windows.empty() && ResumesOnlyInWindow(rollout);
+    offer->Ask(
+        resume, broken ? "Tries again, after your fix." : "Continues the rollout.",
+        needs_window ? "needs an open maintenance window, or --outside-window --reason TEXT" : "");
     if (cause != PauseCause::kRule) return;
     return offer->Ask({Request::kApprove, "", ""},
                       "Approves it: the rollout continues, and the approval is recorded.");

@@ -34,20 +34,8 @@ bool IsDownOnNewImage(const MemberState& node) {
 
 }  // namespace
 
-// The nodes are backed up together, and only while none has the new version's data.
-std::string CostOfOutdatedBackups(const Rollout& rollout) {
-  const rollout::Plan& plan = *rollout.plan;
-  if (!plan.StopsAll() || plan.undo || !rollout.backups.outdated() || !NewImageRan(rollout))
-    return "";
-  return "takes no new backups unless every node serves " + plan.from_version +
-         " again, so a rollback restores older ones";
-}
-
 std::string CostOfRetry(const Rollout& rollout) {
-  if (!HasReturned(rollout)) {
-    const std::string backups = CostOfOutdatedBackups(rollout);
-    return kMayFailAgain + (backups.empty() ? "" : "; it " + backups);
-  }
+  if (!HasReturned(rollout)) return kMayFailAgain;
   const std::string nodes =
       rollout.plan->StopsAll() ? "the cluster" : NodesThat(rollout, [](const MemberState& node) {
         return node.return_step == rollout::ReturnStep::kRestored;

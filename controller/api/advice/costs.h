@@ -11,7 +11,6 @@ namespace drover::api {
 
 inline constexpr char kMayFailAgain[] = "may fail again unless the cause is fixed";
 
-std::string CostOfOutdatedBackups(const rollout::Rollout& rollout);  // of a resume
 std::string CostOfRetry(const rollout::Rollout& rollout);
 std::string CostOfAbort(const rollout::Rollout& rollout);
 std::string CostOfRollback(const rollout::Rollout& upgrade, rollout::RollbackMethod method);

@@ -143,7 +143,9 @@ ClosedPlan PlanClosedCopy(const rollout::WriteMarks& backup, const RetainedState
         IsOfBackup(name, backup, live) && backup.indexes.at(name).uuid == marks.uuid)
       continue;
     const bool is_whole = !shared.indexes.contains(name);
-    if (!is_whole && !changes.contains(name) && shared.indexes.at(name).revision == marks.revision)
+    if (!is_whole && !changes.contains(name) &&
+        shared.indexes.at(name).revision == marks.revision &&
+        live.marks.indexes.at(name).revision >= marks.revision)
       continue;
     IndexWork& work = plan.indexes[name] = {changes[name].shards, changes[name].gap, is_whole,
                                             is_whole && IsOfBackup(name, backup, live)};

@@ -418,7 +418,10 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   }
   if (plan.undo->keeps_writes) {
     // After an attempt, the cluster says nothing about the data that it has replaced.
-    if (plan.undo->first_attempt.empty()) plan.undo->has_writes = MayHaveWrites(plan, {}, world);
+    // The marks can be newer than an outdated backup.
+    if (plan.undo->first_attempt.empty())
+      plan.undo->has_writes =
+          (request.tier == 2 && undone.backups.outdated()) || MayHaveWrites(plan, {}, world);
     DescribeKeptWrites(world, &plan);
   }
   plan.checks = RunUndoChecks(plan, world);

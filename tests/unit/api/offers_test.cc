@@ -86,18 +86,6 @@ TEST_F(OffersTest, ALostClusterManagerNeedsNoReplacement) {
   EXPECT_THAT(Offers(h_.rollout()), Not(Contains(HasSubstr("ROLL_BACK"))));
 }
 
-TEST_F(OffersTest, AResumeThatKeepsOutdatedBackupsSaysSo) {
-  h_ = FullStop();
-  for (auto& [name, member] : h_.members) member.boot = Harness::Member::Boot::kCrashes;
-  h_.Run([&] { return h_.rollout().phase == Phase::kPaused; });
-  Rollout paused = h_.rollout();
-  EXPECT_THAT(Offers(paused), Not(Contains(HasSubstr("no new backups"))));
-  paused.backups.NodeMayHaveRun();
-  EXPECT_THAT(Offers(paused), Contains(HasSubstr("no new backups")));
-  for (auto& member : paused.members) member.failure.reset();
-  EXPECT_THAT(Offers(paused), Contains(HasSubstr("no new backups")));
-}
-
 TEST_F(OffersTest, TheLastNodeNeedsNoReplacement) {
   LoseHostOf(2);
   EXPECT_THAT(h_.rollout().outcome, Not(Contains(HasSubstr("without " + Planned(2).name))));
