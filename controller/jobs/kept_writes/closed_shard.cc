@@ -25,8 +25,16 @@ using opensearch::WriteResult;
 
 // Well within search.max_buckets.
 constexpr uint64_t kMostBuckets = 10'000;
-constexpr uint64_t kSmallestBucket = 8;
+constexpr uint64_t kPartsOfBucket = 10;
+constexpr size_t kMostRanges = 500;          // within indices.query.bool.max_clause_count
+constexpr double kLargestExactSum = 0x1p53;  // of a double
 constexpr int kMostVersionSteps = 100;
+
+struct Bucket {
+  uint64_t documents = 0;
+  double sum = 0;  // of their sequence numbers
+};
+using Buckets = std::map<uint64_t, Bucket>;  // by their first number
 
 class ClosedShardCopier {
  public:
@@ -43,9 +51,10 @@ class ClosedShardCopier {
       return OkStatus();
     DROVER_ASSIGN_OR_RETURN(bool has_more, HasMoreDocuments());
     if (!has_more) return OkStatus();
-    uint64_t interval = kSmallestBucket;
-    while (interval * kMostBuckets < mark) interval *= kMostBuckets;
-    DROVER_RETURN_IF_ERROR(DeleteBelowMark(0, mark, interval));
+    uint64_t interval = 1;
+    while (interval * kMostBuckets < mark) interval *= kPartsOfBucket;
+    DROVER_RETURN_IF_ERROR(
+        DeleteBelowMark(mark, json::array({OperationsBetween(0, mark)}), interval));
     DROVER_ASSIGN_OR_RETURN(has_more, HasMoreDocuments());
     // The backup also has what was written after its mark.
     return has_more ? DeleteAbsent(OperationsBetween(mark, INT64_MAX)) : OkStatus();
@@ -219,44 +228,52 @@ class ClosedShardCopier {
     return present != wanted || result_.not_kept() > 0;
   }
 
-  // The number of documents by the first sequence number of each bucket.
-  StatusOr<std::map<uint64_t, uint64_t>> Histogram(opensearch::RestClient& client, uint64_t from,
-                                                   uint64_t to, uint64_t interval) const {
-    const json buckets = {{"field", "_seq_no"}, {"interval", interval}, {"min_doc_count", 1}};
-    const json search = {{"size", 0},
-                         {"query", OperationsBetween(from, to)},
-                         {"aggs", {{"numbers", {{"histogram", buckets}}}}}};
-    DROVER_ASSIGN_OR_RETURN(const json answer, Search(client, search));
-    std::map<uint64_t, uint64_t> counts;
-    for (const json& bucket : At(answer, {"aggregations", "numbers", "buckets"})) {
-      counts[static_cast<uint64_t>(opensearch::Number(At(bucket, {"key"})))] =
-          opensearch::Unsigned(At(bucket, {"doc_count"}));
+  StatusOr<Buckets> Histogram(opensearch::RestClient& client, const json& ranges,
+                              uint64_t interval) const {
+    const json numbers = {
+        {"histogram", {{"field", "_seq_no"}, {"interval", interval}, {"min_doc_count", 1}}},
+        {"aggs", {{"sum", {{"sum", {{"field", "_seq_no"}}}}}}}};
+    DROVER_ASSIGN_OR_RETURN(const json answer,
+                            Search(client, {{"size", 0},
+                                            {"query", {{"bool", {{"should", ranges}}}}},
+                                            {"aggs", {{"numbers", numbers}}}}));
+    Buckets buckets;
+    for (const json& one : At(answer, {"aggregations", "numbers", "buckets"})) {
+      buckets[static_cast<uint64_t>(opensearch::Number(At(one, {"key"})))] = {
+          opensearch::Unsigned(At(one, {"doc_count"})),
+          opensearch::Number(At(one, {"sum", "value"}))};
     }
-    return counts;
+    return buckets;
   }
 
-  // An update has taken a document from below the mark on both sides, so only deletions differ.
-  Status DeleteBelowMark(uint64_t from, uint64_t to, uint64_t interval) {
+  // An update has taken a document from below the mark on both sides, so only deletions differ. If
+  // a bucket has one, the sums give its number. A bucket with more is split.
+  Status DeleteBelowMark(uint64_t mark, const json& ranges, uint64_t interval) {
     DROVER_RETURN_IF_ERROR(order_.go_on(Millis(0)));
     DROVER_ASSIGN_OR_RETURN(const auto retained, retained_(/*has_failed=*/false));
     auto counting =
-        std::async(std::launch::async, [&] { return Histogram(*retained, from, to, interval); });
-    DROVER_ASSIGN_OR_RETURN(const auto present, Histogram(live_, from, to, interval));
-    DROVER_ASSIGN_OR_RETURN(auto wanted, counting.get());
-    json numbers = json::array();
-    for (const auto& [first, count] : present) {
-      if (count == wanted[first]) continue;
-      const uint64_t end = std::min(first + interval, to);
-      if (interval > kSmallestBucket) {
-        DROVER_RETURN_IF_ERROR(DeleteBelowMark(first, end, interval / kMostBuckets));
-        continue;
+        std::async(std::launch::async, [&] { return Histogram(*retained, ranges, interval); });
+    DROVER_ASSIGN_OR_RETURN(const Buckets present, Histogram(live_, ranges, interval));
+    DROVER_ASSIGN_OR_RETURN(Buckets wanted, counting.get());
+    std::vector<uint64_t> numbers;
+    std::vector<json> parts;  // arrays of ranges
+    for (const auto& [first, bucket] : present) {
+      const Bucket& kept = wanted[first];
+      if (bucket.documents == kept.documents) continue;
+      if (interval == 1) {
+        numbers.push_back(first);
+      } else if (bucket.documents == kept.documents + 1 && bucket.sum >= kept.sum &&
+                 bucket.sum < kLargestExactSum) {
+        numbers.push_back(static_cast<uint64_t>(bucket.sum - kept.sum));
+      } else {
+        if (parts.empty() || parts.back().size() == kMostRanges) parts.emplace_back();
+        parts.back().push_back(OperationsBetween(first, std::min(first + interval, mark)));
       }
-      for (uint64_t number = first; number < end; ++number) numbers.push_back(number);
-      if (numbers.size() >= kMostBuckets)
-        DROVER_RETURN_IF_ERROR(
-            DeleteAbsent({{"terms", {{"_seq_no", std::exchange(numbers, json::array())}}}}));
     }
-    return numbers.empty() ? OkStatus() : DeleteAbsent({{"terms", {{"_seq_no", numbers}}}});
+    if (!numbers.empty()) DROVER_RETURN_IF_ERROR(DeleteAbsent({{"terms", {{"_seq_no", numbers}}}}));
+    for (const json& part : parts)
+      DROVER_RETURN_IF_ERROR(DeleteBelowMark(mark, part, interval / kPartsOfBucket));
+    return OkStatus();
   }
 
   // Of the live documents that match. Only an explicit "not found" deletes one.

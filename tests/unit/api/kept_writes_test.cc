@@ -1,8 +1,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <deque>
+#include <utility>
 
+#include "controller/jobs/kept_writes/closed_shard.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
 #include "controller/opensearch/documents/documents.h"
@@ -80,6 +83,7 @@ class ScriptedNode final : public opensearch::Transport {
  public:
   StatusOr<WireAnswer> Send(const opensearch::WireRequest& request) override {
     if (request.path.starts_with("/_bulk")) written += request.body;
+    if (request.path.starts_with("/logs/_search")) searched += request.body;
     if (request.path.starts_with("/logs/_stats")) {
       return WireAnswer{200, R"({"indices":{"logs":{"shards":{"0":[{"routing":{"primary":true},)"
                              R"("commit":{"user_data":{"history_uuid":"h"}}}]}}}})"};
@@ -91,7 +95,7 @@ class ScriptedNode final : public opensearch::Transport {
   }
 
   std::deque<std::string> answers;
-  std::string written;
+  std::string written, searched;
 };
 
 class ShardCopyTest : public ::testing::Test {
@@ -189,6 +193,67 @@ TEST_F(ShardCopyTest, AReadThatBreaksOffDeletesNothing) {
     EXPECT_FALSE(copied.ok());
     EXPECT_THAT(Message(copied), ::testing::Not(HasSubstr("secret")));
     EXPECT_EQ(live_->written, "");
+  }
+}
+
+class ClosedShardTest : public ShardCopyTest {
+ protected:
+  static std::string Count(int documents) { return nlohmann::json{{"count", documents}}.dump(); }
+  // Each has its first number, its count and its sum.
+  static std::string Buckets(const std::vector<std::array<int, 3>>& buckets) {
+    nlohmann::json answer = nlohmann::json::object();
+    for (const auto& [key, count, sum] : buckets) {
+      answer["aggregations"]["numbers"]["buckets"].push_back(
+          {{"key", key}, {"doc_count", count}, {"sum", {{"value", sum}}}});
+    }
+    return answer.dump();
+  }
+
+  // The backup has term 1, and the retained shard has three more operations.
+  Status CopyAbove(uint64_t mark, bool checks_mark) {
+    rollout::ClusterSpec spec;
+    spec.endpoints = {"node"};
+    auto retained =
+        std::make_shared<opensearch::RestClient>(spec, opensearch::RestOptions(), retained_);
+    opensearch::RestClient live(spec, opensearch::RestOptions(), live_);
+    const IndexDefinition index{"logs", "", {}, {}, {}};
+    return CopyClosedShard([&](bool /*has_failed*/) { return retained; }, live,
+                           {.index = index,
+                            .shard = {0, 0, {mark, 1, "h"}, {mark + 3, 2, "h"}},
+                            .go_on = [](Millis /*delay*/) { return OkStatus(); },
+                            .checks_mark = checks_mark},
+                           &result_);
+  }
+};
+
+TEST_F(ClosedShardTest, OnlyABucketWithSeveralDeletionsIsSplit) {
+  const std::string absent = R"({"docs":[{"found":false}]})";
+  retained_->answers = {Hits(0, ""), Count(1), Buckets({{100, 1, 101}}), absent, Buckets({}),
+                        absent,      Count(1)};
+  live_->answers = {"{}",
+                    Count(4),
+                    Buckets({{100, 2, 258}, {300, 2, 630}}),
+                    Hits(1, Hit("a", 157, 1)),
+                    Item(200),
+                    Buckets({{300, 1, 305}, {320, 1, 325}}),
+                    Hits(1, Hit("b", 305, 1)),
+                    Item(200),
+                    "{}",
+                    Count(1)};
+  ASSERT_TRUE(CopyAbove(1'000'000, /*checks_mark=*/false).ok());
+  EXPECT_THAT(live_->searched, HasSubstr(R"({"terms":{"_seq_no":[157]}})"));
+  EXPECT_THAT(live_->searched,
+              HasSubstr(R"("should":[{"range":{"_seq_no":{"gte":300,"lt":400}}}])"));
+  EXPECT_THAT(live_->searched, HasSubstr(R"({"terms":{"_seq_no":[305,325]}})"));
+}
+
+TEST_F(ClosedShardTest, AMarkThatTheRetainedShardHasUsedAgainDoesNotCount) {
+  for (const auto& [term, range] :
+       {std::pair(1, R"("gte":10,"lt":13)"), std::pair(2, R"("gte":0,"lt":13)")}) {
+    retained_->answers = {Hits(1, Hit("a", 9, term)), Hits(0, ""), Count(1)};
+    live_->answers = {"{}", Count(1)};
+    ASSERT_TRUE(CopyAbove(10, /*checks_mark=*/true).ok());
+    EXPECT_THAT(std::exchange(retained_->searched, ""), HasSubstr(range));
   }
 }
 
