@@ -156,8 +156,11 @@ StatusOr<std::string> NodeCopy::Start(const std::string& name, const v1::StartRe
     isolation.command.insert(isolation.command.end(), start.settings().paths().begin(),
                              start.settings().paths().end());
   }
-  isolation.cpu_shares = kLowCpuShares;
-  isolation.io_weight = kLowIoWeight;
+  // Clients wait for the copy of retained writes.
+  if (order_.retained().empty()) {
+    isolation.cpu_shares = kLowCpuShares;
+    isolation.io_weight = kLowIoWeight;
+  }
   isolation.keeps_owners = shares_files_;
   isolation.podman = engine_->Info().value_or(EngineInfo()).podman;
   const DefinedMemory defined = MemoryOf(definition, order_.java_options_variable());
