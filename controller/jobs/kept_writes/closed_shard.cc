@@ -126,7 +126,7 @@ class ClosedShardCopier {
       if (one.IsConflict()) {
         conflicts.push_back(std::move(documents[i]));
       } else if (!one.IsDone()) {
-        NoteRejected(one, &result_);
+        NoteRejected(one, actions[i], &result_);
       } else if (one.result == "deleted") {
         result_.set_deleted(result_.deleted() + 1);
       } else {

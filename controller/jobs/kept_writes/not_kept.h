@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 #include "controller/opensearch/documents/bulk_writer.h"
+#include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/retained_writes.h"
 #include "drover/control/v1/index.pb.h"
 
@@ -48,10 +49,21 @@ inline void AddToResult(const control::v1::KeptIndex& index, rollout::CopyResult
                            (index.not_kept() > 0 ? count : ""));
 }
 
-// The owner can lift a block, open an index or allow larger requests, but change no mapping.
-inline void NoteRejected(const opensearch::WriteResult& write, control::v1::KeptIndex* index) {
-  NoteNotKept("the cluster has rejected writes with " + write.error, 1,
-              write.status != 400 || write.error == "index_closed_exception", index);
+// The owner can lift a block, open an index or allow larger requests, but change no mapping. So
+// that fault names its first documents. `action` is the write's part of the bulk request.
+inline void NoteRejected(const opensearch::WriteResult& write, const std::string& action,
+                         control::v1::KeptIndex* index) {
+  constexpr size_t kLongestList = 300;
+  const std::string why = "the cluster has rejected writes with " + write.error;
+  if (write.status != 400 || write.error == "index_closed_exception")
+    return NoteNotKept(why, 1, true, index);
+  const std::string id = opensearch::Dump(
+      opensearch::At(opensearch::ParseJson(action.substr(0, action.find('\n'))).front(), {"_id"}));
+  const std::string start = why + ", among them _id ";
+  const size_t at = index->reason().find(start);
+  if (at != std::string::npos && index->reason().size() < kLongestList)
+    index->mutable_reason()->insert(at + start.size(), id + ", ");
+  NoteNotKept(at == std::string::npos ? start + id : start, 1, false, index);
 }
 
 }  // namespace drover::jobs

@@ -89,8 +89,9 @@ class ShardCopier {
   // Counts the rejections.
   StatusOr<Results> SendActions(const std::vector<std::string>& actions) {
     DROVER_ASSIGN_OR_RETURN(Results results, WriteInBulk(*live_, actions, order_.go_on));
-    for (const WriteResult& one : results) {
-      if (!one.IsDone() && !one.IsConflict()) NoteRejected(one, &result_);
+    for (size_t i = 0; i < results.size(); ++i) {
+      if (!results[i].IsDone() && !results[i].IsConflict())
+        NoteRejected(results[i], actions[i], &result_);
     }
     return results;
   }

@@ -162,6 +162,17 @@ TEST_F(ShardCopyTest, ADocumentThatCannotBeReadOrWrittenDoesNotStopTheNext) {
   EXPECT_EQ(result_.not_kept(), 2U);
 }
 
+TEST_F(ShardCopyTest, RejectedDocumentsAreNamed) {
+  for (const char* id : {"a", "b"}) {
+    retained_->answers = {Hits(1, Hit(id, 10, 2, R"(,"_source":{})"))};
+    live_->answers = {Item(400)};
+    ASSERT_TRUE(Copy().ok());
+  }
+  EXPECT_EQ(result_.reason(),
+            R"(the cluster has rejected writes with refused, among them _id "b", "a")");
+  EXPECT_EQ(result_.not_kept(), 2U);
+}
+
 TEST_F(ShardCopyTest, AWriteSinceTheRollbackWins) {
   retained_->answers = {Hits(1, Hit("a", 10, 2, R"(,"_source":{"n":1})"))};
   live_->answers = {Item(409), R"({"docs":[)" + Hit("a", 10, 2, R"(,"_source":{"n":2})") + "]}"};

@@ -201,7 +201,8 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
   }
   if (rollout.returned_to_service() && !is_chosen && !rollout.actions().empty())
     steps.push_back({"To find the log", "drover rollout show " + rollout.id()});
-  if (done && rollout.strategy() == v1::STRATEGY_FULL && !rollout.retained_nothing()) {
+  if (done && rollout.strategy() == v1::STRATEGY_FULL && !rollout.retained_nothing() &&
+      std::ranges::none_of(rollout.problems(), &v1::StackProblem::of_writes)) {
     steps.push_back({"To free disk space", "drover leftovers " + rollout.cluster()});
   }
   return steps;
