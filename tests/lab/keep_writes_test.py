@@ -104,6 +104,7 @@ class UnusualIndexTest(RehearsalCase):
         self.call("PUT", "/frozen/_settings", {"index.blocks.write": None})
         for index in ("huge", "types", *self.PLAIN):
             bulk(self.client, index, ((str(n), {"n": n}) for n in range(50)))
+        self.call("PUT", "/narrow,types/_settings", {"index.max_result_window": 9})
         self.call("POST", "/closed/_close")
         self.call("PUT", "/unreadable/_settings", {"index.blocks.read": True})
         self.call("PUT", "/hidden/_block/metadata")
@@ -112,6 +113,8 @@ class UnusualIndexTest(RehearsalCase):
         self.assertEqual(self.call("GET", "/private/_alias")["private"]["aliases"], {})
         expected = {"shrunk": 999, "shrunk-later": 1000, "huge": 51, "types": 51, "orders": 2} | dict.fromkeys(self.PLAIN, 50)
         self.assertEqual({index: self.count(index) for index in expected}, expected)
+        windows = self.call("GET", "/narrow,types/_settings/index.max_result_window")
+        self.assertEqual([one["settings"]["index"]["max_result_window"] for one in windows.values()], ["9", "9"])
         self.assertEqual(self.call("GET", "/shrunk/_source/4"), {"n": 44})
         self.assertEqual(len(self.call("GET", "/huge/_source/large")["blob"]), 20_000_000)
 

@@ -16,6 +16,10 @@ using opensearch::RestClient;
 
 bool IsBlock(const std::string& setting) { return setting.starts_with("index.blocks."); }
 
+bool NeedsClosedIndex(const std::string& setting) {
+  return setting.starts_with("index.analysis.") || setting.starts_with("index.similarity.");
+}
+
 bool IsClosedIndex(const IndexDefinition& index) { return index.settings.contains(kClosedSetting); }
 
 // OpenSearch and ISM set the others, and a temporary node expands replicas for itself alone.
@@ -60,7 +64,7 @@ Status MatchSettings(RestClient& live, const IndexDefinition& wanted,
        const auto& [name, value] : changes.items()) {
     if (IsBlock(name)) {
       blocks[name] = value;
-    } else if (name.starts_with("index.analysis.") || name.starts_with("index.similarity.")) {
+    } else if (NeedsClosedIndex(name)) {
       while_closed[name] = value;
     } else {
       DROVER_RETURN_IF_ERROR(PutIndexSettings(live, wanted.name, {{name, value}}, omissions));
@@ -118,11 +122,18 @@ Status FinishIndex(RestClient& live, const IndexDefinition& retained,
   return MatchSettings(live, retained, omissions);
 }
 
-std::vector<std::string> DifferencesOf(const IndexDefinition& wanted,
-                                       const IndexDefinition& present) {
+StatusOr<std::vector<std::string>> MergeSettings(RestClient& live, const IndexDefinition& wanted,
+                                                 bool may_replace) {
+  DROVER_ASSIGN_OR_RETURN(const IndexDefinition present, ReadDefinition(live, wanted.name));
   std::vector<std::string> names;
-  for (const json changes = SettingsToChange(wanted, present); const auto& one : changes.items()) {
-    if (!one.value().is_null()) names.push_back(one.key());
+  for (const json changes = SettingsToChange(wanted, present);
+       const auto& [name, value] : changes.items()) {
+    const bool may_set = !IsBlock(name) && !NeedsClosedIndex(name) &&
+                         (may_replace || !present.settings.contains(name));
+    std::vector<std::string> rejected;
+    if (may_set)
+      DROVER_RETURN_IF_ERROR(PutIndexSettings(live, wanted.name, {{name, value}}, &rejected));
+    if (!value.is_null() && (!may_set || !rejected.empty())) names.push_back(name);
   }
   for (const auto& [name, value] : wanted.mappings.items()) {
     if (name != "properties" && value != At(present.mappings, {name.c_str()}))

@@ -29,9 +29,11 @@ Status FinishIndex(opensearch::RestClient& live, const IndexDefinition& retained
 Status MatchAlias(opensearch::RestClient& live, const std::string& alias,
                   const std::map<std::string, nlohmann::json>& wanted);
 
-// The names of the owner's settings and of the mapping parameters in which they differ.
-std::vector<std::string> DifferencesOf(const IndexDefinition& wanted,
-                                       const IndexDefinition& present);
+// For an index that clients use, so it neither closes nor blocks it. Without `may_replace`, it only
+// adds. Returns the names of the owner's settings and of the mapping parameters that it has not
+// set.
+StatusOr<std::vector<std::string>> MergeSettings(opensearch::RestClient& live,
+                                                 const IndexDefinition& wanted, bool may_replace);
 
 }  // namespace drover::jobs
 

@@ -30,6 +30,13 @@ uint64_t HandledDocuments(const KeptIndex& index) {
          index.not_kept();
 }
 
+bool HasSameDefinition(const std::string& index, const rollout::WriteMarks& before,
+                       const rollout::WriteMarks& now) {
+  const auto was = before.indexes.find(index), is = now.indexes.find(index);
+  return was != before.indexes.end() && is != now.indexes.end() &&
+         was->second.uuid == is->second.uuid && was->second.revision == is->second.revision;
+}
+
 // What has happened to an index on the two sides.
 struct Activity {
   uint64_t since_rollback = 0;  // operations
@@ -45,11 +52,13 @@ class Merger {
 
   StatusOr<KeepWritesResponse> Run() {
     DROVER_ASSIGN_OR_RETURN(const RetainedState* const state, retained_.Read());
+    DROVER_ASSIGN_OR_RETURN(live_, ReadWriteMarks(*plan_.live, opensearch::Checkpoint::kLocal));
     DROVER_RETURN_IF_ERROR(
         MatchClusterObjects(*plan_.live, state->metadata, ObjectChanges::kOnlyAdd, &results_));
     std::multimap<std::pair<bool, size_t>, std::pair<std::string, ChangedShard>> by_node;
     for (const auto& [name, changed] : ChangesOf(*state)) {
-      if (plan_.HasFinished(name) || (changed.is_system && rollout::IsHousekeepingIndex(name)))
+      if (plan_.HasFinished(name) || (changed.is_system && rollout::IsHousekeepingIndex(name)) ||
+          (changed.is_deleted && !live_.indexes.contains(name)))
         continue;
       KeptIndex& result = results_[name];
       result.set_is_system(changed.is_system);
@@ -155,6 +164,7 @@ class Merger {
                                     backup == plan_.marks.indexes.end() ? nullptr : &backup->second,
                                     plan_.version));
     for (const std::string& why : order.target.omissions) NoteNotKept(why, 0, false, result);
+    prepared_.insert(name);
     targets_.insert(order.index.stream.empty() ? name : order.index.stream);
     DROVER_ASSIGN_OR_RETURN(const uint64_t left,
                             CountChanged(*node, name, shard.shard, shard.backup.operations));
@@ -194,6 +204,19 @@ class Merger {
         0, false, result);
   }
 
+  // Returns what it has not set. A change since the rollback wins.
+  [[nodiscard]] std::string KeepSettings(const RetainedState& state,
+                                         const std::string& name) const {
+    if (HasSameDefinition(name, plan_.marks, state.marks)) return "";
+    const bool may_replace =
+        !plan_.writes.was_opened && HasSameDefinition(name, plan_.writes.restored, live_);
+    const auto left = MergeSettings(*plan_.live, state.indexes.at(name), may_replace);
+    if (left.ok()) return Joined(*left, ", ");
+    return left.status().code() == StatusCode::kNotFound
+               ? ""
+               : "its settings: " + Message(left.status());
+  }
+
   KeepWritesResponse Conclude(const RetainedState& state) {
     for (const std::string& target : targets_)
       plan_.live->Call({.method = "POST", .path = "/" + opensearch::Escape(target) + "/_refresh"})
@@ -214,11 +237,9 @@ class Merger {
       result.set_name(name);
       if (!result.reason().empty()) ending.set_is_complete(false);
       *ending.add_indexes() = result;
-      if (!activities_.contains(name) || !state.indexes.contains(name)) continue;
-      const StatusOr<IndexDefinition> present = ReadDefinition(*plan_.live, name);
-      if (!present.ok()) continue;
-      if (const auto names = DifferencesOf(state.indexes.at(name), *present); !names.empty())
-        ending.add_notes("a merge does not set these of " + name + ": " + Joined(names, ", "));
+      if (!prepared_.contains(name) || !state.indexes.contains(name)) continue;
+      if (const std::string left = KeepSettings(state, name); !left.empty())
+        ending.add_notes("a merge does not set these of " + name + ": " + left);
     }
     return ending;
   }
@@ -227,9 +248,11 @@ class Merger {
   RetainedCluster& retained_;
   const std::function<Status(Millis)>& wait_;
   const MergeProgress& progress_;
+  rollout::WriteMarks live_;  // before the merge
   KeptIndexes results_;
   std::map<std::string, Activity> activities_;
-  std::set<std::string> targets_;  // indexes and data streams
+  std::set<std::string> prepared_;  // retained indexes that have a target
+  std::set<std::string> targets_;   // indexes and data streams
   uint64_t total_ = 0;
   std::chrono::steady_clock::time_point next_check_;
   Status stop_;  // why no further shard is copied

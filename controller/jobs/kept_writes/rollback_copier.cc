@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <thread>
@@ -273,6 +274,7 @@ class RollbackCopier::Session {
         index.set_reason("it was deleted, but stays because clients may have used it since");
     }
     ended->copy = ResultOfMerge(plan.writes.copy, ending);
+    std::ranges::copy(ending.notes(), std::back_inserter(ended->copy.problems));
     return OkStatus();
   }
 
