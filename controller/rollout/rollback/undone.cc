@@ -36,9 +36,7 @@ void AddKeptWrites(Engine& e, const std::string& what) {
 
 void AddLoss(Engine& e, const World& world, const std::string& what) {
   const Undo& undo = *e.plan().undo;
-  const std::string line = what + ", " + undo.loss;
-  const bool is_uncounted = undo.lossy && undo.tier == 2 && !e.r().backups.operations_lost();
-  e.r().outcome.push_back(is_uncounted ? line : Routine(e, line));
+  e.r().outcome.push_back(Routine(e, what + ", " + undo.loss));
   if (e.plan().Reverts()) AddSharedFilesOfRevert(e);
   if (CanKeepWrites(e.plan()))
     e.r().writes.state =
@@ -46,9 +44,10 @@ void AddLoss(Engine& e, const World& world, const std::string& what) {
   if (const uint64_t lost = e.r().backups.operations_lost().value_or(0); lost > 0) {
     e.r().outcome.push_back("operations that were not restored, as counted at the stop: " +
                             std::to_string(lost));
-  } else if (is_uncounted && undo.operations && !undo.start_uuid.empty() && !e.plan().Reverts()) {
-    e.r().outcome.emplace_back(
-        "the operations could not be counted at the stop, so the loss may be larger");
+  } else if (undo.lossy && undo.tier == 2 && !e.r().backups.operations_lost()) {
+    e.r().outcome.push_back(std::string("not restored: any writes since the ") +
+                            (e.plan().Reverts() ? "rollback" : "backup") +
+                            "; they could not be counted at the stop");
   }
   if (e.r().inventory && e.plan().StopsAll()) {
     const Inventory now = TakeInventory(e.plan().spec, world);
