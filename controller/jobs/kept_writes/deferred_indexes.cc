@@ -7,13 +7,13 @@
 
 #include "controller/jobs/kept_writes/closed_index.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
+#include "controller/rollout/rollback/planned_copy.h"
 
 namespace drover::jobs {
 namespace {
 
-// In documents of this size: what may be copied in well under a minute, and what is worth
-// deferring.
-constexpr uint64_t kUsualDocumentBytes = 2'000, kMostWhileClosed = 250'000, kLeastDeferred = 10'000;
+// In documents of this size: what is worth deferring.
+constexpr uint64_t kUsualDocumentBytes = 2'000, kLeastDeferred = 10'000;
 
 // Each operation has left a document, and none has replaced one of the backup.
 StatusOr<bool> WasOnlyAppendedTo(opensearch::RestClient& node, opensearch::RestClient& live,
@@ -65,7 +65,7 @@ std::vector<std::string> ChooseDeferred(const BothClusters& both, std::vector<st
   for (const std::string& name : names) left += cost(name);
   std::vector<std::string> deferred;
   for (const std::string& name : names) {
-    if (left <= kMostWhileClosed || cost(name) < kLeastDeferred) break;
+    if (left <= rollout::kMostWhileClosed || cost(name) < kLeastDeferred) break;
     if (!MayBeDeferred(both, name).value_or(false)) continue;
     deferred.push_back(name);
     left -= cost(name);

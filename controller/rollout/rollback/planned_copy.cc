@@ -38,19 +38,25 @@ std::vector<std::string> IndexesGoneSince(const WriteMarks& before, const WriteM
   return names;
 }
 
+// Of clients.
+uint64_t OperationsOn(const std::string& name, const IndexMarks& index, const WriteMarks& before) {
+  uint64_t count = 0;
+  for (size_t i = 0; i < index.shards.size() && !IsSystemIndex(name, index); ++i) {
+    const ShardMark &is = index.shards[i], was = before.Of(name, i);
+    count +=
+        is.operations - std::min(is.operations, was.history == is.history ? was.operations : 0);
+  }
+  return count;
+}
+
 // No value if the cluster cannot say.
 std::optional<uint64_t> OperationsToCopy(const Undo& undo, const World& world) {
   const WriteMarks& now = world.contents.marks;
   if (!now.is_read || !undo.expected.marks.is_read || !undo.first_attempt.empty())
     return std::nullopt;
   uint64_t count = 0;
-  for (const auto& [name, index] : now.indexes) {
-    for (size_t i = 0; i < index.shards.size() && !IsSystemIndex(name, index); ++i) {
-      const ShardMark &is = index.shards[i], was = undo.expected.marks.Of(name, i);
-      count +=
-          is.operations - std::min(is.operations, was.history == is.history ? was.operations : 0);
-    }
-  }
+  for (const auto& [name, index] : now.indexes)
+    count += OperationsOn(name, index, undo.expected.marks);
   return count;
 }
 
@@ -130,7 +136,19 @@ void DescribeKeptWrites(const World& world, Plan* plan) {
 }
 
 Millis ExpectedCopyTime(const Plan& plan, const World& world) {
-  return std::chrono::seconds(OperationsToCopy(*plan.undo, world).value_or(0) / kCopiedPerSecond);
+  const Undo& undo = *plan.undo;
+  const uint64_t all = OperationsToCopy(undo, world).value_or(0);
+  uint64_t appended = 0;
+  for (const IndexView& index : world.cluster.indices) {
+    const auto marks = world.contents.marks.indexes.find(index.name);
+    if (marks == world.contents.marks.indexes.end()) continue;
+    const auto before = undo.expected.documents.find(index.name);
+    const uint64_t operations = OperationsOn(index.name, marks->second, undo.expected.marks);
+    if (index.docs >= operations + (before == undo.expected.documents.end() ? 0 : before->second))
+      appended += operations;
+  }
+  const uint64_t while_closed = all > kMostWhileClosed ? all - std::min(all, appended) : all;
+  return std::chrono::seconds(while_closed / kCopiedPerSecond);
 }
 
 CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world) {

@@ -3,6 +3,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_PLANNED_COPY_H_
 #define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_PLANNED_COPY_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,9 @@
 #include "controller/rollout/rollout.h"
 
 namespace drover::rollout {
+
+// Of more documents than this, those that were only appended are copied after the opening.
+inline constexpr uint64_t kMostWhileClosed = 250'000;
 
 // What the running cluster shows of a copy that is yet to come.
 struct CopyPreview {
@@ -33,7 +37,7 @@ std::vector<std::string> ChangedPluginIndexes(const WriteMarks& before, const Wr
 
 // Of a plan that keeps the writes. Puts its own words before `undo.loss`, which has the exceptions.
 void DescribeKeptWrites(const World& world, Plan* plan);
-// How long the copy may take, for a plan with `undo.has_writes`.
+// How long the copy may take before the opening, for a plan with `undo.has_writes`.
 Millis ExpectedCopyTime(const Plan& plan, const World& world);
 // B12.
 CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world);
