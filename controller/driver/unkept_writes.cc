@@ -32,9 +32,8 @@ StatusOr<rollout::WritesUpdated> ReplayEvents(store::RolloutStore& store,
 
 }  // namespace
 
-StatusOr<std::map<RolloutId, rollout::WritesUpdated>> ReadWritesFromEvents(
-    store::RolloutStore& store) {
-  std::map<RolloutId, rollout::WritesUpdated> updates;
+StatusOr<WritesUpdates> ReadWritesFromEvents(store::RolloutStore& store) {
+  WritesUpdates updates;
   const auto entries = store.FindEntries({.ended_as = {rollout::Phase::kRolledBack}});
   if (entries.status().code() == StatusCode::kUnimplemented) return updates;
   DROVER_RETURN_IF_ERROR(entries.status());
@@ -43,10 +42,13 @@ StatusOr<std::map<RolloutId, rollout::WritesUpdated>> ReadWritesFromEvents(
     // A damaged record of the past does not keep the controller from starting.
     if (rollback.status().code() == StatusCode::kDataLoss) continue;
     DROVER_RETURN_IF_ERROR(rollback.status());
+    // A later release has stored it, and had finished this migration by then.
     if (rollback->writes.state != rollout::WritesState::kUnrecorded ||
-        !CanKeepWrites(*rollback->plan))
-      continue;
-    DROVER_ASSIGN_OR_RETURN(updates[rollback->id], ReplayEvents(store, *rollback));
+        (rollback->plan->undo && rollback->plan->undo->keeps_writes))
+      break;
+    if (!CanKeepWrites(*rollback->plan)) continue;
+    DROVER_ASSIGN_OR_RETURN(auto update, ReplayEvents(store, *rollback));
+    updates.emplace_front(rollback->id, std::move(update));
   }
   return updates;
 }

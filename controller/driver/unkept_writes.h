@@ -1,20 +1,20 @@
-// Reads from the store which writes are only in the retained data of rollbacks.
+// Reads from the store what became of the writes that earlier rollbacks have retained.
 #ifndef DROVER_CONTROLLER_DRIVER_UNKEPT_WRITES_H_
 #define DROVER_CONTROLLER_DRIVER_UNKEPT_WRITES_H_
 
-#include <map>
-#include <string>
-#include <vector>
+#include <deque>
+#include <utility>
 
 #include "controller/rollout/rollback/unkept_history.h"
 #include "controller/store/rollout_store.h"
 
 namespace drover::driver {
 
+using WritesUpdates = std::deque<std::pair<RolloutId, rollout::WritesUpdated>>;
+
 // A migration: release 0.1.0 recorded only in events of the fleet what became of a rollback's
-// writes.
-StatusOr<std::map<RolloutId, rollout::WritesUpdated>> ReadWritesFromEvents(
-    store::RolloutStore& store);
+// writes. Store them in this order, the oldest first: it stops at the newest that has a record.
+StatusOr<WritesUpdates> ReadWritesFromEvents(store::RolloutStore& store);
 
 }  // namespace drover::driver
 

@@ -31,7 +31,7 @@ class WritesFromEventsTest : public ::testing::Test {
   void Append(const std::string& kind, const std::map<std::string, std::string>& fields) {
     ASSERT_TRUE(store_->AppendRecord(rollout::testing::kStart, {kind, "", "", "", fields}).ok());
   }
-  rollout::WritesUpdated Read() { return ReadWritesFromEvents(*store_).value().at(rollback_.id); }
+  rollout::WritesUpdated Read() { return ReadWritesFromEvents(*store_).value().at(0).second; }
 
   std::unique_ptr<store::Store> store_ = store::OpenStore(store::kInMemory).value();
   rollout::Rollout rollback_;
@@ -49,6 +49,17 @@ TEST_F(WritesFromEventsTest, TheyWaitUntilACopyOfThisRollbackIsComplete) {
 
   rollout::Transition recorded = rollout::Step(rollback_, {rollout::testing::kStart, Read()});
   ASSERT_TRUE(store_->Commit(&recorded.next, rollout::testing::kStart, {}, nullptr).ok());
+  EXPECT_THAT(ReadWritesFromEvents(*store_).value(), ::testing::IsEmpty());
+}
+
+TEST_F(WritesFromEventsTest, NothingIsReadBeyondARollbackOfThisRelease) {
+  auto plan = std::make_shared<rollout::Plan>(*rollback_.plan);
+  plan->id = PlanId("b2");
+  plan->undo.emplace().keeps_writes = true;
+  ASSERT_TRUE(store_->SavePlan(*plan).ok());
+  rollout::Rollout later = rollout::NewRollout(plan, rollout::testing::kStart);
+  later.phase = rollout::Phase::kRolledBack;
+  ASSERT_TRUE(store_->Commit(&later, rollout::testing::kStart, {}, nullptr).ok());
   EXPECT_THAT(ReadWritesFromEvents(*store_).value(), ::testing::IsEmpty());
 }
 
