@@ -19,7 +19,7 @@ Status CheckCall(const v1::CallRehearsal& call) {
   const std::string& path = call.path();
   const bool good = RE2::FullMatch(call.method(), methods) && path.starts_with('/') &&
                     std::none_of(path.begin(), path.end(), is_odd);
-  return good ? OkStatus() : InvalidArgument("The request to the rehearsal container is invalid");
+  return good ? OkStatus() : InvalidArgument("The request to the temporary node is invalid");
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ Status NodeCopy::CheckDisks() const {
   for (const Part& part : parts_) {
     DROVER_RETURN_IF_ERROR(IsOnSameDisk(part.source, part.copy)
                                ? CheckWatermark(part.source, order_, 0)
-                               : CheckRoom(part.copy, 0, "The rehearsal"));
+                               : CheckRoom(part.copy, 0, "The temporary node"));
   }
   return OkStatus();
 }
@@ -111,7 +111,7 @@ Status NodeCopy::CopyPart(const std::string& path, const std::string& volume,
   }
   parts_.push_back(part);
   options.go_on = [&] {
-    return stop.canceled ? Aborted("The rehearsal was canceled") : CheckDisks();
+    return stop.canceled ? Aborted("The start of the temporary node was canceled") : CheckDisks();
   };
   DROVER_ASSIGN_OR_RETURN(const uint64_t shared,
                           LinkLiveData(source, part.copy, write_once, cost.links, options));

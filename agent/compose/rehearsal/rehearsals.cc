@@ -31,10 +31,10 @@ constexpr Millis kShortestLease{10'000};
 constexpr Millis kLongestLease{15 * 60 * 1000};
 
 Status NotKnown(const std::string& id) {
-  return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
-                   "The rehearsal " + id.substr(0, 40) +
-                       " no longer exists on this host: the agent restarted, or the rehearsal was "
-                       "idle for too long");
+  return VerbError(
+      v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
+      "The temporary node " + id.substr(0, 40) +
+          " no longer exists on this host: the agent restarted, or it was idle for too long");
 }
 
 // The copy of the writes is a part of a rollback.
@@ -128,7 +128,7 @@ StatusOr<v1::Rehearsal> Rehearsals::Start(const std::string& id, const v1::Start
     }
     if (before != nullptr && before->id != id && !before->kept) {
       const auto left = std::chrono::duration_cast<Millis>(lease_ends - parts_.now());
-      return FailedPrecondition("The rehearsal " + before->id +
+      return FailedPrecondition("The temporary node " + before->id +
                                 " is running on this host; try again when it finishes. If it was "
                                 "abandoned, it is removed within " +
                                 FormatDuration(std::max(left, Millis(1'000))));
@@ -212,7 +212,7 @@ StatusOr<std::string> Rehearsals::StartEmpty(Present& present, const ContainerDe
   DROVER_ASSIGN_OR_RETURN(
       const std::string id,
       CreateWithSettings(parts_.engine, present.order, member.id, parts_.directory, create));
-  if (present.stop.canceled) return Aborted("The rehearsal was canceled");
+  if (present.stop.canceled) return Aborted("The start of the temporary node was canceled");
   DROVER_RETURN_IF_ERROR(parts_.engine->StartContainer(id));
   return id;
 }
@@ -259,7 +259,7 @@ Status Rehearsals::Make(Present& present, const ContainerDetail& member) {
     image = own;
   if (order.round() == 0 && (retained.empty() || !parts_.engine->InspectImage(image).ok()))
     DROVER_RETURN_IF_ERROR(parts_.pull(order.image(), tell, present.stop));
-  if (present.stop.canceled) return Aborted("The rehearsal was canceled");
+  if (present.stop.canceled) return Aborted("The start of the temporary node was canceled");
   DROVER_ASSIGN_OR_RETURN(const std::string id, order.has_copy()
                                                     ? StartOnCopy(present, member, image)
                                                     : StartEmpty(present, member, image));
@@ -339,11 +339,11 @@ StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
     const std::lock_guard lock(mutex_);
     container = present->container;
   }
-  if (container.empty()) return Unavailable("The rehearsal container is not running yet");
+  if (container.empty()) return Unavailable("The temporary node is not running yet");
   const StatusOr<ContainerDetail> detail = parts_.engine->InspectContainer(container);
   if (detail.status().code() == StatusCode::kNotFound) return NotKnown(id);
   if (!detail.ok()) return detail.status();
-  if (detail->state != "running") return Unavailable("The rehearsal container has stopped");
+  if (detail->state != "running") return Unavailable("The temporary node has stopped");
   return present->connection.Send(
       parts_.engine, container, static_cast<uint16_t>(present->order.port()), call, present->stop);
 }

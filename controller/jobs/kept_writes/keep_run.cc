@@ -113,9 +113,9 @@ class KeepingSource final : public Source<KeepWritesResponse> {
     tell("Starting a temporary node on a copy of the retained data");
     RetainedCluster retained(parts, plan_.sources, wait);
     return MergeWrites(plan_, retained, wait,
-                       [&tell](const std::string& index, uint64_t done, uint64_t /*total*/) {
-                         tell("Copying the writes to " + index +
-                              (done == 0 ? "" : ": " + std::to_string(done) + " so far"));
+                       [&tell](const std::string& index, uint64_t done, uint64_t total) {
+                         tell("Copying the writes to " + index + ": " + std::to_string(done) +
+                              " of " + std::to_string(total) + " operations in all");
                        });
   } catch (const std::exception&) {
     // Its text could quote a document.

@@ -156,8 +156,8 @@ Status RetainedNode::Start() {
   if (!order.copy->bootstrap_home.empty()) DROVER_RETURN_IF_ERROR(Bootstrap(limited, &order));
   DROVER_RETURN_IF_ERROR(host_->Start(order).status());
   rollout::ClusterSpec spec;
-  spec.name = "the retained data of " + source_.name;
-  spec.endpoints = {spec.name};
+  spec.name = source_.name + " (retained data)";
+  spec.endpoints = {"its temporary node"};
   std::optional<NodeRecovery> node;
   while (!node || !node->StopJobs().ok() || !node->HasRecovered().value_or(false)) {
     DROVER_RETURN_IF_ERROR(limited(kStartPoll));
