@@ -32,12 +32,12 @@ std::string DescribeActions(const nlohmann::json& actions) {
 
 Status JudgeSecurityAnswer(const RestRequest& request, const RestAnswer& answer) {
   if (answer.status < 400) return OkStatus();
-  const Status failure = FailureStatus(request, answer);
-  if (answer.status < 500) return failure;
+  if (answer.status < 500) return FailureStatus(request, answer);
+  // The answer's text is that of a Java exception.
   return Unavailable(
-      "the Security plugin is not initialized, so users cannot log in. If this lasts for more than "
-      "two minutes, restart the container of each node with docker restart (" +
-      Message(failure) + ")");
+      "the Security plugin is not initialized yet at " + answer.endpoint +
+      ", so users cannot log in. This normally ends by itself; only if it lasts for more than two "
+      "minutes, restart each node with docker restart");
 }
 
 }  // namespace
