@@ -10,14 +10,14 @@ from pathlib import Path
 from typing import Any
 
 from changing_cluster_test import NO_TRIAL, QUICK
-from closed_rollback_test import CONFIRMED, EVERY_WRITE, ROLLBACK, assert_exact, main
+from closed_rollback_test import CONFIRMED, EVERY_WRITE, ROLLBACK, assert_exact
 from drover_lab import drover, faults, hosts, images, registry
 from drover_lab.base_image import RECIPE
 from drover_lab.oracle_client import OracleClient
 from drover_lab.shell import LabError, run, wait_until, write_file
 from drover_lab.specs import Spec
 from drover_lab.three_nodes import NAME, PATIENCE, Command, place
-from health_test import HealthCase
+from health_test import HealthCase, main
 from rehearsal_test import RehearsalCase, bulk
 from repair_test import SINGLE
 from safeguards_test import HOME, PROBLEMS, node

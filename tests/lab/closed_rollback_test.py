@@ -12,12 +12,12 @@ from collections.abc import Callable
 from typing import Any
 
 from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
-from drover_lab import check, distribution, hosts, images, secured
+from drover_lab import distribution, images, secured
 from drover_lab.oracle_client import OracleClient
 from drover_lab.rest import Cluster, HttpError
 from drover_lab.shell import exclusive, wait_until
 from drover_lab.three_nodes import NAME
-from health_test import HealthCase
+from health_test import HealthCase, main
 from rehearsal_test import THREE, RehearsalCase, bulk
 from repair_test import SINGLE
 from safeguards_test import REFUSED, node
@@ -180,15 +180,5 @@ class MetadataTest(RehearsalCase):
         self.assertEqual(self.dump(), newer)
 
 
-def main() -> None:
-    if reason := check.why_not():
-        print(f"no Docker Engine can run here: {reason}")
-        sys.exit(77)
-    with exclusive():
-        hosts.bring_up(3, "h2")
-        images.ensure([OLD, NEW, THREE])
-    unittest.main(warnings="ignore")  # controller and agents outlive their Popen objects
-
-
 if __name__ == "__main__":
-    main()
+    main(THREE)

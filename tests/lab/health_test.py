@@ -203,13 +203,13 @@ class LongTest(HealthCase):
         self.assertEqual(self.touched(), [node])
 
 
-def main():
+def main(*more_versions):
     if reason := check.why_not():
         print(f"no Docker Engine can run here: {reason}")
         sys.exit(77)
     with exclusive():
         hosts.bring_up(3, "h2")
-        images.ensure([OLD, NEW])
+        images.ensure([OLD, NEW, *more_versions])
     unittest.main(warnings="ignore")  # controller and agents outlive their Popen objects
 
 

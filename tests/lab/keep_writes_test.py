@@ -8,15 +8,14 @@ import random
 import re
 import sys
 import threading
-import unittest
 
 from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
 from closed_rollback_test import EVERY_WRITE, ROLLBACK, SECURED_THREE
-from drover_lab import check, distribution, drover, faults, hosts, images, knn, secured, settings, terminal
+from drover_lab import distribution, drover, faults, hosts, images, knn, secured, settings, terminal
 from drover_lab.recording_client import PIPELINE, RecordingClient
 from drover_lab.shell import LabError, exclusive, wait_until, write_file
 from drover_lab.three_nodes import NAME, place
-from health_test import HealthCase
+from health_test import HealthCase, main
 from rehearsal_test import THREE, RehearsalCase, bulk
 from repair_test import SINGLE
 from safeguards_test import node
@@ -340,10 +339,4 @@ class LongTest(HealthCase):
 
 
 if __name__ == "__main__":
-    if reason := check.why_not():
-        print(f"no Docker Engine can run here: {reason}")
-        sys.exit(77)
-    with exclusive():
-        hosts.bring_up(3, "h2")
-        images.ensure([OLD, NEW, THREE])
-    unittest.main()
+    main(THREE)
