@@ -15,15 +15,16 @@ from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
 from drover_lab import distribution, images, secured
 from drover_lab.oracle_client import OracleClient
 from drover_lab.rest import Cluster, HttpError
-from drover_lab.shell import exclusive, wait_until
+from drover_lab.shell import exclusive, wait_until, write_file
 from drover_lab.three_nodes import NAME
 from health_test import HealthCase, main
 from rehearsal_test import THREE, RehearsalCase, bulk
 from repair_test import SINGLE
-from safeguards_test import REFUSED, node
+from safeguards_test import HOME, REFUSED, node
 from single_host_test import NEW, OLD
 
 SECURED_THREE = "3.4.0"
+MANY = 12_000  # more than the search for deletions has buckets
 CONFIRMED = ("--yes", "--accept-downtime", "--accept-no-return", *NO_TRIAL)
 ROLLBACK = ("--yes", *NO_TRIAL)
 EVERY_WRITE = "Kept every write since the backup"
@@ -56,6 +57,31 @@ class OracleTest(RehearsalCase):
                          lambda: self.says(("rollback", ".", *ROLLBACK), 0))
         self.assertNotIn("retained data", self.says(("status", "."), 0))
         self.assert_nothing_is_left()
+
+
+class LongRepairTest(RehearsalCase):
+    def test_a_repair_has_changed_the_version(self) -> None:
+        guard = f"[ -e /host/broken -a -e {HOME}/lib/opensearch-{OLD}.jar ] && exit 1; exec {HOME}/entry.sh"
+        more = f"      - ./host:/host:ro\n    entrypoint: {json.dumps(['/bin/bash', '-c', guard])}\n"
+        write_file(self.directory / "host/.keep", "")
+        self.start(node("opensearch", images.reference(OLD), SINGLE, more=more))
+        self.seed()
+        self.call("PUT", "/many", {"settings": {"number_of_replicas": 0}})
+        bulk(self.client, "many", ((str(n), {}) for n in range(MANY)))
+        client = OracleClient(self.client, int(os.environ.get("DROVER_SEED", "1")))
+        client.work(2 * client.round)
+        self.shell(*self.compose, "stop")
+        write_file(self.directory / "host/broken", "")
+        self.says(("upgrade", ".", "--to", NEW, "--continue", "--yes", "--accept-downtime"), 0, f"Search is up, on {NEW}")
+        (self.directory / "host/broken").unlink()
+        gone = [*range(100, 125), *range(1000, MANY, 997)]
+        self.call("POST", "/many/_bulk", "".join(f'{{"delete":{{"_id":"{n}"}}}}\n' for n in gone).encode())
+        client.work(client.round)
+        with client.running():
+            self.says(("rollback", ".", *ROLLBACK), 0, f"Rolled back to {OLD}", EVERY_WRITE)
+        assert_exact(self, client)
+        self.assertEqual(self.call("GET", "/many/_count")["count"], MANY - len(gone))
+        self.assertEqual(self.call("POST", "/many/_count", {"query": {"ids": {"values": gone}}})["count"], 0)
 
 
 class LongOracleTest(HealthCase):
