@@ -169,6 +169,7 @@ void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
                 args.revert ? "Give up what clients have written since the rollback"
                             : "Give exactly the backup, without what clients have written since");
   AddWaive(sub, args.waive);
+  sub->add_flag("--accept-downtime")->Hide();  // an upgrade has needed it
   sub->add_flag("--dry-run,--plan", args.plan_only, "Show the plan, and change nothing");
   if (!args.revert) AddAdminCertificateOptions(sub, args.admin);
   sub->add_flag("-y,--yes", args.yes, "Do not ask for confirmation");
