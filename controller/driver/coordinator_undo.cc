@@ -88,6 +88,20 @@ std::set<std::string> FindDeletedBackups(WorldObserver& observer, const rollout:
   return deleted;
 }
 
+// The owner has asked for one upgrade, and each hop has its own rollback.
+void NoteEarlierHop(const rollout::UpgradeHistory& history, const rollout::Plan& undone,
+                    rollout::PlanRequest* request) {
+  const auto hop = std::ranges::find_if(history.rollouts(), [&](const rollout::Rollout& one) {
+    return one.plan->request.kind == rollout::Kind::kUpgrade && !one.plan->request.repair &&
+           one.plan->Target() == undone.from_version && rollout::HasRollback(one) &&
+           history.UndoneBy(one.id.str()) == nullptr;
+  });
+  if (hop == history.rollouts().end() || hop->plan->request.final_version.empty()) return;
+  request->target_notes.push_back("it stops at the intermediate version " + undone.from_version +
+                                  "; to go on to " + hop->plan->from_version +
+                                  " afterwards: " + printed::RollbackOf(hop->id.str()));
+}
+
 // Of a cluster without an upgrade in effect.
 StatusOr<rollout::RollbackChoice> ChooseWithoutUpgrade(const rollout::UpgradeHistory& history,
                                                        const rollout::ClusterSpec& spec,
@@ -181,6 +195,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
         "afterwards, automatic upgrades and version ranges wait for a release newer than " +
         release->ToString());
   }
+  NoteEarlierHop(upgrades, *undone.plan, &request);
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));
   options.backup = undone.backups.ForRollback(undone.members).name;
   options.data_versions = seen.cluster.nodes.size() < spec.members.size();
