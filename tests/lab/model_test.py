@@ -5,6 +5,7 @@ CasesTest plays the files that say lab=yes, with the expectations that the model
 """
 
 import contextlib
+import itertools
 import json
 import re
 import signal
@@ -14,7 +15,7 @@ import time
 import unittest
 from pathlib import Path
 
-from drover_lab import clusters, drover, faults, hosts, images, registry, settings, specs, three_nodes
+from drover_lab import clusters, drover, faults, hosts, images, network, registry, settings, specs, three_nodes
 from drover_lab.rest import Cluster
 from drover_lab.shell import LabError, exclusive, run, wait_until, write_file
 from drover_lab.three_nodes import PATIENCE
@@ -22,6 +23,7 @@ from health_test import main
 from single_host_test import BIN, NEW, OLD
 
 NAME = "shop"
+CLOSED = "drover.closed"  # a label
 CASES = Path(__file__).resolve().parents[1] / "commands/cases"
 FILE = settings.CLUSTERS / f"{NAME}.yaml"
 FAULTS = {"exits": "jvm-option", "hangs": "startup-exception", "crashes": "crash-in-service"}
@@ -83,13 +85,31 @@ class CasesTest(ShopCase):
 
     def documents(self):
         self.await_primaries()
-        self.call("POST", "/_refresh")
-        return self.call("GET", "/_count")["count"]
+        self.ask("POST", "/_refresh")
+        return self.ask("GET", "/_count")["count"]
+
+    def ask(self, method, path):
+        """Also a node that a rollback has closed, at the port on its host's loopback address."""
+        for member in self.spec.members:
+            container = self.container(member)
+            if not container or not container["State"]["Running"] or CLOSED not in container["Config"]["Labels"]:
+                continue
+            bindings = itertools.chain(*filter(None, container["NetworkSettings"]["Ports"].values()))
+            [port] = [one["HostPort"] for one in bindings if one["HostIp"] == "127.0.0.1"]
+            request = ["curl", "-sSf", "--noproxy", "*", "-m", "70", "-X", method, f"http://127.0.0.1:{port}{path}"]
+            return json.loads(run(hosts.entered(network.namespace_path(member.host), request)).stdout)
+        return self.call(method, path)
+
+    def write_if_open(self, count):
+        """As in the model, a closed cluster takes none."""
+        containers = [self.container(member) for member in self.spec.members]
+        if not all(one and CLOSED in one["Config"]["Labels"] for one in containers):
+            self.write(count)
 
     def await_primaries(self):
         def have_started():
             with contextlib.suppress(LabError):
-                return not self.call("GET", "/_cluster/health?wait_for_status=yellow&timeout=5s")["timed_out"]
+                return not self.ask("GET", "/_cluster/health?wait_for_status=yellow&timeout=5s")["timed_out"]
             return False
 
         wait_until("the primaries", have_started, 120)
@@ -152,7 +172,7 @@ class CasesTest(ShopCase):
                 time.sleep(int(seconds[0]) if seconds else 0)
                 wait_until("the rollout", lambda: self.states() <= RESTING, PATIENCE, every=1)
             case ["write", count]:
-                self.write(int(count))
+                self.write_if_open(int(count))
             case ["delete", "snapshots"]:
                 for rollout in self.rollouts():
                     drover.cli("snapshot", "delete", NAME, f"drover-{rollout['id']}", "--yes")
