@@ -214,6 +214,18 @@ void SummarizeDocuments(Engine& e, const std::map<std::string, uint64_t>& counts
   e.r().summary.documents = documents;
 }
 
+// Each deletion takes a sequence number. A rollback replaces those.
+std::string ExplainFewerDocuments(const Engine& e, const std::string& index,
+                                  const Inventory& before, const World& world) {
+  const auto now = world.contents.marks.indexes.find(index);
+  const bool is_counted = !e.plan().undo && now != world.contents.marks.indexes.end() &&
+                          before.marks.indexes.contains(index);
+  const uint64_t operations = is_counted ? OperationsOn(index, now->second, before.marks) : 0;
+  if (operations == 0) return "check whether clients deleted them";
+  return "clients have made " + std::to_string(operations) +
+         (operations == 1 ? " write or deletion" : " writes or deletions") + " in it since";
+}
+
 std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   if (WasCopiedTo(e.r())) {
     if (!world.contents.documents.empty()) SummarizeDocuments(e, world.contents.documents);
@@ -253,7 +265,8 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
         (IsHousekeepingIndex(index) && (index != kIsmIndex || now[index] > 0)))
       continue;
     lines.push_back("index " + index + ": " + std::to_string(now[index]) + " documents, " +
-                    std::to_string(docs) + " before: check whether clients deleted them");
+                    std::to_string(docs) +
+                    " before: " + ExplainFewerDocuments(e, index, expected, world));
   }
   const std::string sums =
       "documents: " + std::to_string(sum_before) + " before, " + std::to_string(sum_now) + " now";

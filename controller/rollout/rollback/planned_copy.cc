@@ -38,17 +38,6 @@ std::vector<std::string> IndexesGoneSince(const WriteMarks& before, const WriteM
   return names;
 }
 
-// Of clients.
-uint64_t OperationsOn(const std::string& name, const IndexMarks& index, const WriteMarks& before) {
-  uint64_t count = 0;
-  for (size_t i = 0; i < index.shards.size() && !IsSystemIndex(name, index); ++i) {
-    const ShardMark &is = index.shards[i], was = before.Of(name, i);
-    count +=
-        is.operations - std::min(is.operations, was.history == is.history ? was.operations : 0);
-  }
-  return count;
-}
-
 // No value if the cluster cannot say.
 std::optional<uint64_t> OperationsToCopy(const Undo& undo, const World& world) {
   const WriteMarks& now = world.contents.marks;
@@ -65,6 +54,16 @@ CheckResult JudgeWrites(const char* title, const Finding& finding) {
 }
 
 }  // namespace
+
+uint64_t OperationsOn(const std::string& name, const IndexMarks& index, const WriteMarks& before) {
+  uint64_t count = 0;
+  for (size_t i = 0; i < index.shards.size() && !IsSystemIndex(name, index); ++i) {
+    const ShardMark &is = index.shards[i], was = before.Of(name, i);
+    count +=
+        is.operations - std::min(is.operations, was.history == is.history ? was.operations : 0);
+  }
+  return count;
+}
 
 bool HaveClientsWritten(const WriteMarks& before, const WriteMarks& now) {
   const auto has_changed = [&before](const auto& one) {

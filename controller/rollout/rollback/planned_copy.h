@@ -30,6 +30,8 @@ bool LacksMarksOfVolumes(const Plan& plan);
 // False only if no client has changed anything that a copy would keep. `states` is empty before the
 // rollback starts.
 bool MayHaveWrites(const Plan& plan, const std::vector<MemberState>& states, const World& world);
+// The writes and deletions of clients since `before`.
+uint64_t OperationsOn(const std::string& name, const IndexMarks& index, const WriteMarks& before);
 // Whether an index of clients, or its definition, differs.
 bool HaveClientsWritten(const WriteMarks& before, const WriteMarks& now);
 // Those that belong to their version, and have had writes that are more than housekeeping.

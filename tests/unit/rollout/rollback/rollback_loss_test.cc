@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/base/words.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
@@ -27,6 +28,22 @@ TEST(LossTest, TierTwoSaysWhatClientsHaveWritten) {
   ASSERT_TRUE(plan.ok()) << plan.status().ToString();
   EXPECT_TRUE(plan->undo->lossy);
   EXPECT_THAT(plan->undo->loss, HasSubstr("loses 7 operations"));
+}
+
+void SetOperationsOnLogs(uint64_t operations, uint64_t documents, Harness* h) {
+  h->world.contents.marks = {true, {{"logs", {"u", 1, {{operations, 1, "h"}}}}}};
+  h->world.contents.documents["logs"] = documents;
+  h->world.cluster.indices.front().docs = documents;
+}
+
+TEST(LossTest, FewerDocumentsAreExplainedByTheOperationsOfClients) {
+  Harness h = FullStop();
+  SetOperationsOnLogs(1000, 1000, &h);
+  h.Run([&h] { return NewImageRan(h.rollout()); });
+  SetOperationsOnLogs(1003, 998, &h);
+  h.Run();
+  EXPECT_THAT(Joined(h.rollout().outcome, "\n"),
+              HasSubstr("998 documents, 1000 before: clients have made 3 writes or deletions"));
 }
 
 TEST(LossTest, AWriteAfterThePlanMakesItStale) {
