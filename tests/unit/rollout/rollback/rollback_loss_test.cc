@@ -46,6 +46,25 @@ TEST(LossTest, FewerDocumentsAreExplainedByTheOperationsOfClients) {
               HasSubstr("998 documents, 1000 before: clients have made 3 writes or deletions"));
 }
 
+TEST(LossTest, MarksCannotShowThatAnOutdatedBackupHasEveryWrite) {
+  Harness undone = FullStop();
+  SetOperationsOnLogs(1000, 1000, &undone);
+  undone.Run();
+  EXPECT_FALSE(testing::UndoOf(undone).value().undo.value_or(Undo()).has_writes);
+  undone.mutable_rollout().backups.NodeMayHaveRun();
+  EXPECT_TRUE(testing::UndoOf(undone).value().undo.value_or(Undo()).has_writes);
+}
+
+TEST(LossTest, AppendedDocumentsDoNotLengthenTheDowntime) {
+  Harness undone = FullStop();
+  SetOperationsOnLogs(1000, 1000, &undone);
+  undone.Run();
+  SetOperationsOnLogs(1'001'000, 1000, &undone);
+  const Millis with_updates = testing::UndoOf(undone).value().expected;
+  SetOperationsOnLogs(1'001'000, 1'001'000, &undone);
+  EXPECT_EQ(with_updates - testing::UndoOf(undone).value().expected, std::chrono::seconds(100));
+}
+
 TEST(LossTest, AWriteAfterThePlanMakesItStale) {
   Harness undone = FullStop();
   undone.Run();
