@@ -250,6 +250,66 @@ std::set<size_t> ChooseErrors(const LogLines& lines, size_t room) {
   return chosen;
 }
 
+std::string Between(const std::string& text, std::string_view before, std::string_view after) {
+  const size_t at = text.find(before);
+  if (at == kNowhere) return "";
+  const size_t begin = at + before.size();
+  return text.substr(begin, text.find(after, begin) - begin);
+}
+
+// "{os-1}{ID}{ID}{IP}…" becomes "os-1".
+std::string WithNodeNames(std::string text) {
+  for (size_t at = 0; (at = text.find("}{")) != kNowhere;) {
+    size_t end = at;
+    while (end != kNowhere && text.compare(end, 2, "}{") == 0) end = text.find('}', end + 1);
+    text.erase(at, end == kNowhere ? end : end + 1 - at);
+    if (const size_t open = text.rfind('{', at); open != kNowhere) text.erase(open, 1);
+  }
+  return text;
+}
+
+// The outermost and the innermost message of the exception that follows the line at `i`.
+std::string ExceptionAfter(const LogLines& lines, size_t i) {
+  std::string outer, inner;
+  for (++i; i < lines.size() && lines[i].level == LogLevel::kNone; ++i) {
+    const std::string& text = lines[i].text;
+    if (!ContainsAny(text, {"Exception"}) || ContainsAny(text, {"RemoteTransport", "Suppressed: "}))
+      continue;
+    inner = ExceptionMessage(std::string_view(text).substr(text.find("Exception")));
+    if (outer.empty()) outer = inner;
+  }
+  if (ContainsAny(inner, {"Transport client authentication", "Illegal parameter in http or"}))
+    return "a certificate is not in plugins.security.nodes_dn: " + inner;
+  return WithNodeNames(outer.find(inner) == kNowhere ? outer + ": " + inner : outer);
+}
+
+// From the warning that a node without a cluster manager repeats every ten seconds.
+std::string DescribeDiscovery(const std::string& warning, const std::set<std::string>& unresolved) {
+  if (!ContainsAny(warning, {"have discovered "})) return warning;
+  const std::string text = WithNodeNames(warning);
+  const std::string found = Between(text, "have discovered [", "]");
+  // A node that may be the cluster manager lists itself.
+  if (ContainsAny(text, {"discovered yet: "}) ? !found.empty() : ContainsAny(found, {", "})) {
+    return "it has discovered " + found +
+           (ContainsAny(text, {"is not a quorum"})
+                ? ", which is not a quorum"
+                : ", but has not been admitted; check that they can reach its transport port");
+  }
+  const std::string seeds = Between(text, "will continue using [", "] from hosts");
+  const std::string names = Joined({unresolved.begin(), unresolved.end()}, ", ");
+  return "no other cluster manager answers at " + (seeds.empty() ? "any seed host" : seeds) +
+         (names.empty() ? "" : "; failed to resolve " + names) +
+         "; check discovery.seed_hosts, and the firewall of the transport port";
+}
+
+bool NamesManager(const LogLine& line) {
+  return StartsWithAny(line.text, {"cluster-manager node changed", "master node changed"});
+}
+
+bool EndsDiscovery(const LogLine& line) {
+  return NamesManager(line) || (IsFromNode(line) && line.text.starts_with("starting"));
+}
+
 }  // namespace
 
 bool ContainsAny(const std::string& text, std::initializer_list<std::string_view> parts) {
@@ -301,11 +361,8 @@ bool LogsFailure(const std::vector<std::string>& log) {
 
 std::string VersionOfNewerData(const std::string& root_cause) {
   constexpr std::string_view kRefusal = "cannot downgrade a node from version [";
-  const size_t found = root_cause.find(kRefusal);
-  const size_t end = root_cause.find(']', found);
-  if (end == std::string::npos) return "";
-  const size_t begin = found + kRefusal.size();
-  return root_cause.substr(begin, end - begin);
+  const bool is_whole = root_cause.find(']', root_cause.find(kRefusal)) != kNowhere;
+  return is_whole ? Between(root_cause, kRefusal, "]") : "";
 }
 
 bool LogsStart(const std::vector<std::string>& log) {
@@ -326,11 +383,36 @@ bool AwaitsElection(const std::vector<std::string>& log) {
     return line.logger.ends_with("ClusterFormationFailureHelper") &&
            ContainsAny(line.text, {"an election requires"});
   };
-  const auto ends_wait = [](const LogLine& line) {
-    return (IsFromNode(line) && line.text.starts_with("starting")) ||
-           StartsWithAny(line.text, {"cluster-manager node changed", "master node changed"});
-  };
-  return AfterLast(lines, lacks_votes) > AfterLast(lines, ends_wait);
+  return AfterLast(lines, lacks_votes) > AfterLast(lines, EndsDiscovery);
+}
+
+std::optional<std::string> JoinFault(const std::vector<std::string>& log) {
+  const LogLines lines = ParseLog(log);
+  const size_t first = AfterLast(lines, EndsDiscovery);
+  if (first > 0 && NamesManager(lines[first - 1]) &&
+      !ContainsAny(lines[first - 1].text, {"current []"}))
+    return std::nullopt;
+  std::string join, warning;
+  std::set<std::string> handshakes, tls, unresolved;  // the seed hosts take turns
+  for (size_t i = first; i < lines.size(); ++i) {
+    const std::string &logger = lines[i].logger, &text = lines[i].text;
+    if (logger.ends_with("ClusterFormationFailureHelper")) warning = text;
+    if (logger.ends_with("SeedHostsResolver") && ContainsAny(text, {"host ["}))
+      unresolved.insert(Between(text, "host [", "]"));
+    const std::string cause = logger.empty() ? "" : ExceptionAfter(lines, i);
+    if (cause.empty()) continue;
+    if (logger.ends_with("JoinHelper"))
+      join = "failed to join " + Between(text, "failed to join {", "}") + ": " + cause;
+    if (logger.ends_with("AddressConnector")) handshakes.insert("handshake failed: " + cause);
+    // Java reports the last one when a peer closes any connection.
+    if (logger.ends_with("Transport") && !ContainsAny(logger, {"Http"}) &&
+        ContainsAny(text, {"SSL"}) && !ContainsAny(text, {"Insufficient buffer"}))
+      tls.insert("TLS between the nodes failed: " + cause);
+  }
+  if (!join.empty()) return CutCauseLine(join);
+  if (!handshakes.empty()) return CutCauseLine(*handshakes.begin());
+  return CutCauseLine(tls.empty() || warning.empty() ? DescribeDiscovery(warning, unresolved)
+                                                     : *tls.begin());
 }
 
 std::optional<std::vector<std::string>> LoadedPlugins(const std::vector<std::string>& log) {

@@ -33,6 +33,9 @@ bool LogsShutdown(const std::vector<std::string>& log);
 // Whether the node has warned that it lacks votes, and has neither seen an election nor been
 // restarted since.
 bool AwaitsElection(const std::vector<std::string>& log);
+// Why the node's present start has not joined a cluster, in one line that stays the same while the
+// node retries. Empty if the log does not say. No value if it says that the node has joined.
+std::optional<std::string> JoinFault(const std::vector<std::string>& log);
 // Sorted. No value if the log does not list them.
 std::optional<std::vector<std::string>> LoadedPlugins(const std::vector<std::string>& log);
 // At most `count` lines in their order, without stack frames: the errors, and the last others in at

@@ -140,7 +140,10 @@ std::optional<NodeHealth> JudgeContainer(const Facts& facts, const ContainerFact
 
 NodeHealth JudgeService(const Facts& facts) {
   const bool is_overdue = facts.waited > facts.limit;
-  NodeHealth starting{State::kStarting, Cause::kNone, "is starting"};
+  const std::string logged =
+      facts.container && facts.in_cluster != true ? facts.container->run.join_fault : "";
+  NodeHealth starting{State::kStarting, Cause::kNone,
+                      logged.empty() ? "is starting" : "runs, but has not joined yet", logged};
   if (!facts.rejection.empty())
     return {State::kFailed, Cause::kRejectsRequests, "rejects requests", facts.rejection};
   if (facts.port_closed) {
@@ -178,12 +181,13 @@ NodeHealth JudgeService(const Facts& facts) {
   }
   if (!is_overdue) {
     return HasBooted(*facts.container)
-               ? NodeHealth{State::kStarting, Cause::kNone, "runs, but has not joined yet"}
+               ? NodeHealth{State::kStarting, Cause::kNone, "runs, but has not joined yet", logged}
                : starting;
   }
-  return {State::kFailed, Cause::kNotJoined,
-          facts.had_joined ? "runs, but has left the cluster" : "runs, but has not joined",
-          facts.container->health_check_fails ? "its health check fails" : ""};
+  return {
+      State::kFailed, Cause::kNotJoined,
+      facts.had_joined ? "runs, but has left the cluster" : "runs, but has not joined",
+      logged.empty() && facts.container->health_check_fails ? "its health check fails" : logged};
 }
 
 }  // namespace

@@ -144,7 +144,8 @@ health::NodeRun ToNodeRun(const agent::v1::NodeRun& run) {
                       .last_oom_killed = run.last_oom_killed(),
                       .started_before = run.started_before(),
                       .root_cause = run.root_cause(),
-                      .disk_full = run.disk_full()};
+                      .disk_full = run.disk_full(),
+                      .join_fault = run.join_fault()};
   if (run.ports_known())
     out.listening_ports.emplace(run.listening_ports().begin(), run.listening_ports().end());
   if (run.has_last_exit_code()) out.last_exit_code = run.last_exit_code();

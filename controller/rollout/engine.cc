@@ -188,6 +188,7 @@ void Engine::EnterStep(int i, MemberStep step) {
   m.progress_at.reset();
   m.progress_mark.clear();
   m.join_error.clear();
+  m.join_fault.clear();
   m.booting = false;
   m.wait.reset();
   // The new version archives settings that it does not know once it is there (opensearch.md M2 c).

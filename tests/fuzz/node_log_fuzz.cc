@@ -17,6 +17,7 @@ void CheckInput(const std::string& input) {
   health::VersionOfNewerData(cause);
   health::LoadedPlugins(log);
   health::AwaitsElection(log);
+  health::JoinFault(log);
   const std::vector<std::string> shorter = health::ShortenLog(log, kLines);
   Require(shorter.size() <= kLines, "a shortened log has no more lines than were asked for");
   Require(health::HasFatalError(shorter) == health::HasFatalError(log),

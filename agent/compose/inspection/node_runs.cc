@@ -14,6 +14,7 @@
 #include "agent/compose/inspection/taken_ports.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/listening_ports.h"
+#include "common/base/words.h"
 #include "common/health/node_log.h"
 #include "common/health/node_verdict.h"
 
@@ -28,6 +29,8 @@ constexpr Millis kExitEventSpan{90'000};
 constexpr Millis kStartRecordLag{1000};
 constexpr Millis kShortestRunPoll{1000}, kLongestRunPoll{60'000};
 constexpr int kAgePerRunPoll = 30;
+// For a node that logs neither a join nor a fault, as at the level WARN.
+constexpr Millis kLongestJoinWatch = std::chrono::minutes(10);
 // For all reads of one container's log, and how long reports avoid logs after that was too short.
 constexpr Millis kRunLogTimeout{2000}, kRunLogPause{5000};
 constexpr size_t kMostCachedRuns = 1024;
@@ -156,7 +159,9 @@ bool NodeRuns::Entry::IsOf(const ContainerDetail& container) const {
          has_process == HasProcess(container) && error == container.error;
 }
 
-bool NodeRuns::Entry::IsComplete() const { return exit_is_read && (run.started || !has_process); }
+bool NodeRuns::Entry::IsComplete() const {
+  return exit_is_read && ((run.started && !awaits_join) || !has_process);
+}
 
 bool NodeRuns::Entry::IsDue(Time now) const {
   const Millis age = std::chrono::duration_cast<Millis>(read_at - started_at);
@@ -222,12 +227,20 @@ Status NodeRuns::ReadExit(const ContainerDetail& container, SteadyTime deadline,
 }
 
 Status NodeRuns::ReadStart(const ContainerDetail& container, SteadyTime deadline,
-                           health::NodeRun* run) const {
-  run->listening_ports = OwnPorts(parts_.proc, container);
-  run->started = HasHttpPort(container, run->listening_ports);
+                           Entry* entry) const {
+  health::NodeRun* run = &entry->run;
+  if (!run->started) {
+    run->listening_ports = OwnPorts(parts_.proc, container);
+    run->started = HasHttpPort(container, run->listening_ports);
+  }
+  const auto read = ReadRawLog(parts_.engine, container, container.started_at, deadline);
+  entry->awaits_join = MaySucceedLater(read.status());
+  DROVER_ASSIGN_OR_RETURN(const auto log, read);
+  const std::optional<std::string> fault = health::JoinFault(log);
+  run->join_fault = Joined(ShowableMessages(container, {fault.value_or("")}, 2), "");
+  entry->awaits_join =
+      fault && (!fault->empty() || entry->read_at - container.started_at < kLongestJoinWatch);
   if (run->started) return OkStatus();
-  DROVER_ASSIGN_OR_RETURN(const auto log,
-                          ReadRawLog(parts_.engine, container, container.started_at, deadline));
   if (health::HasFatalError(log)) {
     run->fatal_error = true;
     run->root_cause = ShowableCause(container, log);
@@ -247,7 +260,8 @@ void NodeRuns::Refresh(const ContainerDetail& container, bool fresh, Entry* entr
   const SteadyTime deadline = reads_log ? now + kRunLogTimeout : now;
   health::NodeRun& run = entry->run;
   Status read;
-  if (entry->has_process && !run.started) read = ReadStart(container, deadline, &run);
+  if (entry->has_process && (!run.started || entry->awaits_join))
+    read = ReadStart(container, deadline, entry);
   if (!entry->exit_is_read && !MaySucceedLater(read)) {
     read = ReadExit(container, deadline, entry);
     entry->exit_is_read = !MaySucceedLater(read);

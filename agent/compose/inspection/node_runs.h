@@ -60,6 +60,7 @@ class NodeRuns {
     Time exited_run_start{};
     std::string exit_cause = {};
     bool exit_is_read = false;
+    bool awaits_join = true;  // its log may yet say why it does not join
     Time read_at{};
     uint64_t used = 0;  // uses_ at its last use
 
@@ -71,8 +72,7 @@ class NodeRuns {
   health::NodeRun Update(const ContainerDetail& container, bool fresh);
   Entry NewEntry(const ContainerDetail& container, const Entry& before) const;
   void Refresh(const ContainerDetail& container, bool fresh, Entry* entry);
-  Status ReadStart(const ContainerDetail& container, SteadyTime deadline,
-                   health::NodeRun* run) const;
+  Status ReadStart(const ContainerDetail& container, SteadyTime deadline, Entry* entry) const;
   Status ReadExit(const ContainerDetail& container, SteadyTime deadline, Entry* entry) const;
 
   const Parts parts_;

@@ -92,6 +92,7 @@ void FillRun(const health::NodeRun& run, v1::NodeRun* to) {
   to->set_started_before(run.started_before);
   to->set_root_cause(run.root_cause);
   to->set_disk_full(run.disk_full);
+  to->set_join_fault(run.join_fault);
 }
 
 }  // namespace

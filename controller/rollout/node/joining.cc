@@ -17,6 +17,7 @@ constexpr Millis kRestartGap{3'000};
 
 void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
   e.member(i).booting = false;
+  e.member(i).join_fault.clear();
   if (!seen.connected || !seen.container) return;
   const ContainerView& container = *seen.container;
   if (IsFromBefore(e, i, container)) return;
@@ -26,7 +27,16 @@ void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
   facts.must_run = IsDown(container) && e.now() - container.finished_at > kRestartGap;
   const health::NodeHealth health = health::JudgeNode(facts);
   e.member(i).booting = container.run && health.state == health::State::kStarting;
+  if (container.run) e.member(i).join_fault = container.run->join_fault;
   if (health.HasFault()) FailNode(e, i, health);
+}
+
+// Until then, a node of a full-cluster restart rightly finds no cluster manager.
+bool AreOthersStarting(const Engine& e) {
+  return e.plan().StopsAll() && std::ranges::any_of(e.r().members, [](const MemberState& m) {
+           return m.node.stopped() && m.join_fault.empty() &&
+                  (m.booting || m.step < MemberStep::kJoined);
+         });
 }
 
 // Clients must not write to it.
@@ -83,12 +93,13 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
     }
     if (e.Expired(i, e.rules().join_timeout)) {
       const std::string& mark = e.member(i).progress_mark;
-      return FailNode(e, i,
-                      {health::State::kFailed, health::Cause::kNotJoined,
-                       "did not join within " + FormatDuration(e.rules().join_timeout)},
-                      "GET _nodes does not list " + planned.name + "; its container " +
-                          (mark.empty() ? "was not seen" : "is still running: " + mark) +
-                          (seen.error.empty() ? "" : "; " + seen.error));
+      return FailNode(
+          e, i,
+          {health::State::kFailed, health::Cause::kNotJoined,
+           "did not join within " + FormatDuration(e.rules().join_timeout), e.member(i).join_fault},
+          "GET _nodes does not list " + planned.name + "; its container " +
+              (mark.empty() ? "was not seen" : "is still running: " + mark) +
+              (seen.error.empty() ? "" : "; " + seen.error));
     }
 
     if (!error.empty() && IsNews(e, i, error)) e.Say("cluster.error", error, i);
@@ -118,7 +129,9 @@ void AwaitJoin(Engine& e, int i) {
   }
   const std::string& error = e.member(i).join_error;
   std::string reason = "the cluster to list it";
-  if (!error.empty()) {
+  if (!e.member(i).join_fault.empty() && !AreOthersStarting(e)) {
+    reason = "a cluster manager to admit it; from its log: " + e.member(i).join_fault;
+  } else if (!error.empty()) {
     reason += "; the cluster cannot be asked for its nodes: " + error;
   } else if (e.now() - e.ProgressSince(i) > kUsualBoot) {
     reason += "; to see why it has not joined: " +

@@ -71,16 +71,19 @@ std::string AdviceOnLateNodes(const Engine& e) {
 
 void AwaitMembers(Engine& e) {
   if (e.plan().OfService()) return AwaitServingAgain(e);
-  std::string names;
+  std::string names, fault;
   for (int i = 0; i < e.members(); ++i) {
-    if (e.member(i).restoring.awaited) names += (names.empty() ? "" : ", ") + e.planned(i).name;
+    if (!e.member(i).restoring.awaited) continue;
+    names += (names.empty() ? "" : ", ") + e.planned(i).name;
+    if (fault.empty() && !e.member(i).join_fault.empty())
+      fault = " (from the log of " + e.planned(i).name + ": " + e.member(i).join_fault + ")";
   }
   HealthCondition condition;
   condition.nodes = e.r().NodeCount();
   for (const MemberState& m : e.r().members) {
     if (m.node.stopped() && !m.restoring.awaited) --*condition.nodes;
   }
-  e.WaitFor(kOwnSlot, names + " in the cluster again" + AdviceOnLateNodes(e), OverdueAt(e),
+  e.WaitFor(kOwnSlot, names + fault + " in the cluster again" + AdviceOnLateNodes(e), OverdueAt(e),
             {WaitKind::kNodeRejoins});
   e.Do(kOwnSlot, "rejoin", AwaitHealth{condition, kRejoinWait, {}});
 }

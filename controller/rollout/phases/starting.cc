@@ -432,6 +432,7 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (e.plan().OfService()) return OnServingAgain(e, i, seen);
   if (!seen.connected || !seen.container || seen.container->id != m.container) return;
   const health::NodeHealth health = HealthOf(seen.container, e.now());
+  m.join_fault = seen.container->run.value_or(health::NodeRun()).join_fault;
   if (m.container.empty() || !health.needs_start || seen.container->state == "created") return;
   GiveUpOn(e, i, "was started again and " + health.Text());
 }

@@ -13,5 +13,5 @@ drover_test(common_yaml_test unit
   SOURCES yaml_files_test.cc
   DEPENDS drover_cli drover_cluster_file drover_config drover_policy drover_web_config)
 drover_test(common_node_log_test unit
-  SOURCES health/node_log_test.cc
+  SOURCES health/join_fault_test.cc health/node_log_test.cc
   DEPENDS drover_health)

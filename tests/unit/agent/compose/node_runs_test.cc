@@ -9,6 +9,7 @@ namespace {
 using std::chrono::seconds;
 
 constexpr char kStartedLog[] = "[t][INFO ][o.o.n.Node] [n] started\n";
+constexpr char kJoinedLog[] = "[t][INFO ][o.o.c.s.MasterService] cluster-manager node changed {}\n";
 constexpr char kFatalLog[] = "uncaught exception in thread [main]\nSettingsException: hunter2\n";
 
 class NodeRunsTest : public HostTest {
@@ -68,12 +69,25 @@ TEST_F(NodeRunsTest, AHangTriggersAReportWithoutSecrets) {
   EXPECT_FALSE(verbs_->WaitForChange(Millis(1)));
 }
 
-TEST_F(NodeRunsTest, AServingNodeKeepsItsPortsAndItsLogIsNotRead) {
+TEST_F(NodeRunsTest, ReadsTheLogOfAStartedNodeUntilItHasJoined) {
+  Listen(true);
+  EXPECT_EQ(Read().join_fault, "");
+  engine_.log =
+      "[t][WARN ][o.o.c.c.ClusterFormationFailureHelper] this node is unhealthy: hunter2\n";
+  clock_.now += seconds(1);
+  EXPECT_TRUE(runs_.Poll());
+  EXPECT_EQ(Read().join_fault, "this node is unhealthy: ***");
+  engine_.log += kJoinedLog;
+  EXPECT_EQ(Read().join_fault, "");
+}
+
+TEST_F(NodeRunsTest, AServingNodeKeepsItsPortsAndItsLogIsReadOnce) {
+  engine_.log = kJoinedLog;
   Listen(true);
   EXPECT_TRUE(Read().started);
   Listen(false);
   EXPECT_EQ(Read().listening_ports, (std::set<int>{9200, 9300}));
-  EXPECT_EQ(engine_.logs_read, 0);
+  EXPECT_EQ(engine_.logs_read, 1);
 }
 
 TEST_F(NodeRunsTest, PollsLessOftenWithAge) {

@@ -218,6 +218,27 @@ TEST_F(FailingTest, APauseDoesNotWaitForSuchAPull) {
   ExpectResumeSucceeds();
 }
 
+TEST_F(FailingTest, TheWaitAndThePauseQuoteWhyANodeDoesNotJoin) {
+  h.members["os-2"].boot = Boot::kHangs;
+  int waits = 0;
+  h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
+    if (h.state("os-2").step != MemberStep::kJoined ||
+        !std::holds_alternative<AwaitHealth>(action.action))
+      return std::nullopt;
+    h.Advance(Millis(10'000));
+    // After the routine wait has been reported.
+    if (++waits == 5) h.members["os-2"].container->run = {.started = true, .join_fault = "refused"};
+    return std::nullopt;
+  };
+  Start();
+  EXPECT_THAT(h.rollout().reason, HasSubstr("did not join within 10 min: refused"));
+  const auto quotes = [](const Record& record) {
+    return record.kind == "rollout.waits" && !record.fields.contains("routine") &&
+           record.text.find("from its log: refused") != std::string::npos;
+  };
+  EXPECT_EQ(std::ranges::count_if(h.records, quotes), 1);
+}
+
 TEST_F(FailingTest, AHangIsLeftAsItIsAndItsTimeIsLimited) {
   h.members["os-2"].boot = Boot::kHangs;
   h.override = [this](const Outstanding& action) -> std::optional<EventBody> {
