@@ -1,5 +1,5 @@
 drover_room(drover_base
-  SOURCES assert.cc executor.cc files.cc local_state.cc log.cc notify.cc person_name.cc printed_commands.cc quoting.cc secret_names.cc selector.cc status.cc time.cc time_name.cc time_zone.cc words.cc)
+  SOURCES assert.cc executor.cc files.cc local_state.cc log.cc notify.cc person_name.cc printed_commands.cc printed_requests.cc quoting.cc secret_names.cc selector.cc status.cc time.cc time_name.cc time_zone.cc words.cc)
 # spdlog is used header-only, so that the static programs need no archive of it. It is slow to compile, so log.cc is its own unit.
 set_source_files_properties(log.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
   COMPILE_DEFINITIONS "FMT_HEADER_ONLY=1;$<TARGET_PROPERTY:spdlog::spdlog_header_only,INTERFACE_COMPILE_DEFINITIONS>")

@@ -303,6 +303,10 @@ bool Oracle::AfterCommand(const std::string& command, const Result& result) {
           "it has resumed or ended a paused rollout without --continue");
   }
   newest_version_ = NewestVersion();
+  if (!PrintedCommands(result.output).empty()) {
+    const std::string why = WhyNotPastable(result.output);
+    Judge(Rule::kPaste, why.empty(), why);
+  }
   const auto says = [&result](const char* text) { return absl::StrContains(result.output, text); };
   const bool says_all_is_well = says("othing needs attention") || says("nothing to repair") ||
                                 (says("nothing to undo") && site_.cluster.HasManager());

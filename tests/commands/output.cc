@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 
+#include "controller/cli/render/line.h"
 #include "tests/commands/sequence.h"
 
 namespace drover::commands {
@@ -112,6 +113,37 @@ std::vector<std::string> PrintedCommands(const std::string& output) {
     }
   }
   return commands;
+}
+
+std::string WhyNotPastable(const std::string& output) {
+  // Only the owner can choose these.
+  static const std::set<std::string> kChoices = {"IMAGE", "TEXT",    "FILE",     "NAME",
+                                                 "USER",  "VERSION", "USER@HOST"};
+  for (const std::string& command : PrintedCommands(output)) {
+    // The others come with the rest of their line.
+    const bool is_drover = command.starts_with("drover ");
+    const std::string text =
+        command.starts_with("docker: ") ? command.substr(command.find("docker ")) : command;
+    const std::string whole =
+        is_drover ? text : text.substr(0, std::min(text.find_first_of(";,)"), text.find(". ")));
+    const std::vector<std::string> words = SplitWords(whole);
+    for (size_t i = 1; i < words.size(); ++i) {
+      const bool is_placeholder =
+          words[i].find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ@") == std::string::npos;
+      if (is_placeholder && words[i - 1] != "-X" &&
+          (!kChoices.contains(words[i]) || (words[i] == "NAME" && !words[i - 1].starts_with("--"))))
+        return whole + " has the placeholder " + words[i];
+    }
+    for (const int width : {20, 40, 60, 80, 100}) {
+      cli::View view;
+      view.width = width;
+      cli::Lines lines;
+      cli::AppendWrapped(lines, output, 0, cli::Tone::kPlain, view);
+      if (!absl::StrContains(cli::Print(lines, view), whole))
+        return whole + " is broken at " + std::to_string(width) + " columns";
+    }
+  }
+  return "";
 }
 
 std::optional<std::string> TextAfter(const std::string& output, const std::string& label) {

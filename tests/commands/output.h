@@ -15,6 +15,9 @@ namespace drover::commands {
 // In their order, each once: `drover …`, `docker …` with its line, and requests to the cluster.
 std::vector<std::string> PrintedCommands(const std::string& output);
 
+// Why one of them could not be pasted from a terminal of some width; empty if all can.
+std::string WhyNotPastable(const std::string& output);
+
 // The first command in the list that ends the output of a rollout; empty if there is none.
 std::string RecommendedByEnding(const std::string& output);
 // The first command below each item of `drover status`.

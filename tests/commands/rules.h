@@ -27,6 +27,7 @@ enum class Rule : uint8_t {
   kRefusal,
   kStatus,
   kPrinted,
+  kPaste,
   kSameAdvice,
   kAdvice,
   kWatching,
@@ -37,10 +38,10 @@ enum class Rule : uint8_t {
 };
 
 inline constexpr std::array kRuleNames = {
-    "upgrade",  "rollback",      "abort",    "revert",  "restart", "backup",
-    "repair",   "nothing to do", "block",    "serving", "loss",    "loss count",
-    "outdated", "closed",        "refusal",  "status",  "printed", "same advice",
-    "advice",   "watching",      "dead end", "repeat",  "goal",    "script"};
+    "upgrade",       "rollback", "abort",   "revert", "restart",     "backup",   "repair",
+    "nothing to do", "block",    "serving", "loss",   "loss count",  "outdated", "closed",
+    "refusal",       "status",   "printed", "paste",  "same advice", "advice",   "watching",
+    "dead end",      "repeat",   "goal",    "script"};
 static_assert(kRuleNames.size() == static_cast<size_t>(Rule::kScript) + 1);
 
 inline std::string Name(Rule rule) { return kRuleNames.at(static_cast<size_t>(rule)); }

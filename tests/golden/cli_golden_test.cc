@@ -22,6 +22,48 @@ void ExpectRollout(const std::string& file, const v1::Rollout& rollout, const Vi
   Expect("cli/" + file, cli::Print(cli::RenderRollout(rollout, view), view));
 }
 
+// Each up to the end of its clause or column.
+std::vector<std::string> CommandsIn(const std::string& screen) {
+  std::vector<std::string> commands;
+  for (const char* start : {"drover ", "docker ", "GET ", "PUT ", "POST ", "DELETE "}) {
+    for (size_t at = 0; (at = screen.find(start, at)) != std::string::npos; ++at) {
+      size_t end = screen.find_first_of(";)\n", at);
+      for (const char* stop : {", ", ". ", ": ", "  "}) end = std::min(end, screen.find(stop, at));
+      // Prose may follow a path.
+      const size_t path_end = screen.find(' ', screen.find(' ', at) + 1);
+      if (*start != 'd' && screen.compare(std::min(path_end, end), 2, " {") != 0)
+        end = std::min(end, path_end);
+      commands.push_back(screen.substr(at, end - at));
+    }
+  }
+  return commands;
+}
+
+TEST(Screens, NoneBreaksOrCutsACommandAtAnyWidth) {
+  size_t checked = 0;
+  const auto check = [&checked](const auto& render) {
+    const std::vector<std::string> commands = CommandsIn(cli::Print(render(At(0)), At(0)));
+    checked += commands.size();
+    for (int width = 20; width <= 120; width += 5) {
+      for (const int height : {0, 200}) {
+        View view = At(width);
+        view.height = height;
+        const std::string screen = cli::Print(render(view), view);
+        for (const std::string& command : commands)
+          EXPECT_THAT(screen, ::testing::HasSubstr(command)) << width << " columns";
+      }
+    }
+  };
+  for (const v1::Rollout& rollout :
+       {Running(), Snapshotting(), Paused(), PausedAtCrash(), PausedAtTierZero(), Failed(),
+        Succeeded(), Aborted(), AtCompanions(), Restarting()})
+    check([&rollout](const View& view) { return cli::RenderRollout(rollout, view); });
+  for (const v1::Plan& plan :
+       {GoodPlan(), BlockedPlan(), RestartPlan(), PlanWithCompanions(), HopsPlan()})
+    check([&plan](const View& view) { return cli::RenderPlan(plan, view); });
+  EXPECT_GT(checked, 10U);
+}
+
 TEST(WatchScreen, Running) { ExpectRollout("rollout_running.txt", Running(), At(118)); }
 TEST(WatchScreen, RunningInColour) {
   ExpectRollout("rollout_running_colour.txt", Running(), At(118, true));

@@ -40,7 +40,7 @@ class HostLines {
       if (lines.size() < height)
         lines.emplace_back(one.text, one.finished ? Tone::kDim : Tone::kBusy);
     }
-    screen_->Draw(Print(lines, view_));
+    screen_->Draw(Print(lines, view_), env_.size().columns);
   }
 
  private:

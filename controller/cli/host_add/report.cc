@@ -61,8 +61,7 @@ void AppendParagraph(Lines& lines, const std::string& title, const PlanRows& row
   AppendWrapped(lines, title, 0, Tone::kBold, view);
   for (auto [label, text] : rows) {
     const Tone tone = label == "Note" ? Tone::kWarn : Tone::kPlain;
-    for (const std::string& part :
-         Wrap(Sanitize(text), view.width - kPlanTextColumn, Copyable::kKeepWhole))
+    for (const std::string& part : Wrap(Sanitize(text), view.width - kPlanTextColumn))
       lines.push_back(
           Line("  " + std::exchange(label, ""), Tone::kDim).To(kPlanTextColumn).Add(part, tone));
   }

@@ -70,7 +70,10 @@ Line Line::Rewritten(const View& view) const {
 std::string Line::Print(int limit, bool color) const {
   std::string out;
   int left = limit;
-  const bool cut = !whole_ && limit > 0 && width() > limit;
+  const bool cut =
+      !whole_ && limit > 0 && width() > limit && std::ranges::all_of(parts_, [](const auto& part) {
+        return WithCommandsAsWords(part.second) == part.second;
+      });
   for (const auto& [tone, text] : parts_) {
     std::string shown = text;
     if (cut) {
@@ -92,10 +95,7 @@ void Append(Lines& to, const Lines& more) { to.insert(to.end(), more.begin(), mo
 
 void AppendWrapped(Lines& to, const std::string& text, int indent, Tone tone, const View& view) {
   const int room = view.width == 0 ? 0 : std::max(20, view.width - indent);
-  // A screen that is redrawn counts its rows, so the terminal must not wrap them.
-  const Copyable copyable = view.height == 0 ? Copyable::kKeepWhole : Copyable::kBreak;
-  for (const std::string& part :
-       Wrap(Sanitize(view.rewrite ? view.rewrite(text) : text), room, copyable)) {
+  for (const std::string& part : Wrap(Sanitize(view.rewrite ? view.rewrite(text) : text), room)) {
     to.push_back(Line(std::string(static_cast<size_t>(indent), ' ')).Add(part, tone));
     if (DisplayWidth(part) > room) to.back().KeepWhole();
   }

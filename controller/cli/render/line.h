@@ -54,7 +54,8 @@ class Line {
   // Of its first part.
   Tone tone() const { return parts_.empty() ? Tone::kPlain : parts_.front().first; }
   Line Rewritten(const View& view) const;
-  // At most `width` columns (0: no limit), with escape sequences where `color`.
+  // At most `width` columns (0: no limit) unless it has a command, with escape sequences where
+  // `color`.
   std::string Print(int width, bool color) const;
 
  private:

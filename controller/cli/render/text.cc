@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/printed_requests.h"
+
 namespace drover::cli {
 namespace {
 
@@ -74,17 +76,17 @@ size_t Fit(const std::string& text, size_t from, int width) {
 }
 
 bool BeginsCommand(std::string_view word) {
-  constexpr std::array<std::string_view, 6> kPrograms = {"sudo",   "drover",         "drover-agent",
-                                                         "docker", "docker-compose", "curl"};
-  if (word.starts_with('(')) word.remove_prefix(1);
+  constexpr std::array<std::string_view, 13> kPrograms = {
+      "sudo",     "drover",         "drover-agent", "drover-controller",
+      "docker",   "docker-compose", "curl",         "cd",
+      "df",       "rmdir",          "ss",           "sysctl",
+      "systemctl"};
   return std::ranges::count(kPrograms, word.substr(word.rfind('/') + 1)) > 0 ||
          word.starts_with("DROVER_");
 }
 
-void WrapLine(const std::string& line, int width, Copyable copyable,
-              std::vector<std::string>& out) {
-  const bool keeps = copyable == Copyable::kKeepWhole;
-  const std::string words = keeps ? WithCommandsAsWords(line) : line;
+void WrapLine(const std::string& line, int width, std::vector<std::string>& out) {
+  const std::string words = WithCommandsAsWords(line);
   size_t from = 0;
   while (from < line.size()) {
     size_t take = Fit(line, from, width);
@@ -95,10 +97,9 @@ void WrapLine(const std::string& line, int width, Copyable copyable,
     if (take == 0) take = Decode(line, from).bytes;
     // The space may stand just behind the line.
     size_t space = words.rfind(' ', from + take);
-    if (keeps && (space == std::string::npos || space <= from) &&
-        (line[from] == '/' || BeginsCommand(line.substr(from, line.find(' ', from) - from)))) {
-      space = std::min(words.find(' ', from), line.size());
-    }
+    const size_t word_end = std::min(words.find(' ', from), line.size());
+    if (word_end > from + take && (line[from] == '/' || words.find('\0', from) < word_end))
+      space = word_end;
     if (space != std::string::npos && space > from) {
       out.push_back(line.substr(from, space - from));
       from = space + 1;
@@ -127,12 +128,19 @@ size_t EscapeLength(const std::string& text, size_t at) {
 }  // namespace
 
 std::string WithCommandsAsWords(std::string line) {
-  bool in_command = false;
-  for (size_t at = 0, end = 0; (end = line.find(' ', at)) != std::string::npos; at = end + 1) {
+  bool in_command = false, is_quoted = false;
+  for (size_t at = 0, end = 0; at < line.size(); at = end + 1) {
+    if (line[at] == '(' || line[at] == '`') ++at;
+    const size_t request_end = at + printed::RequestLength(std::string_view(line).substr(at));
+    for (size_t i = at; i < request_end; ++i) line[i] = line[i] == ' ' ? '\0' : line[i];
+    end = line.find(' ', at);
+    if (end == std::string::npos) break;
     const std::string_view word = std::string_view(line).substr(at, end - at);
+    if (in_command && (is_quoted || word.starts_with('\'')))
+      is_quoted = is_quoted != (std::ranges::count(word, '\'') % 2 == 1);
     const bool ends_clause =
         word.ends_with(';') || word.ends_with(',') || (word.ends_with('.') && word.size() > 1);
-    in_command = (in_command || BeginsCommand(word)) && !ends_clause;
+    in_command = is_quoted || ((in_command || BeginsCommand(word)) && !ends_clause);
     if (in_command) line[end] = '\0';
   }
   return line;
@@ -151,7 +159,11 @@ int DisplayWidth(const std::string& text) {
 std::string Truncate(const std::string& text, int width) {
   if (DisplayWidth(text) <= width) return text;
   if (width <= 0) return "";
-  return text.substr(0, Fit(text, 0, width - 1)) + "…";
+  const std::string words = WithCommandsAsWords(text);
+  const size_t end = Fit(text, 0, width - 1), word = words.rfind(' ', end) + 1;
+  return text.substr(0,
+                     words.find('\0', word) < words.find(' ', word) ? std::min(word, end) : end) +
+         "…";
 }
 
 std::string PadRight(const std::string& text, int width) {
@@ -159,7 +171,7 @@ std::string PadRight(const std::string& text, int width) {
   return missing > 0 ? text + std::string(static_cast<size_t>(missing), ' ') : text;
 }
 
-std::vector<std::string> Wrap(const std::string& text, int width, Copyable copyable) {
+std::vector<std::string> Wrap(const std::string& text, int width) {
   std::vector<std::string> out;
   size_t from = 0;
   while (from <= text.size()) {
@@ -168,11 +180,18 @@ std::vector<std::string> Wrap(const std::string& text, int width, Copyable copya
     if (width < 1 || line.empty()) {
       out.push_back(line);
     } else {
-      WrapLine(line, width, copyable, out);
+      WrapLine(line, width, out);
     }
     from = end + 1;
   }
   return out;
+}
+
+int RowsOf(const std::string& printed, int columns) {
+  int rows = -1;  // nothing follows the last line feed
+  for (const std::string& line : Wrap(Sanitize(printed), 0))
+    rows += 1 + (columns > 0 ? std::max(0, DisplayWidth(line) - 1) / columns : 0);
+  return rows;
 }
 
 std::string Sanitize(const std::string& text) {

@@ -1,6 +1,8 @@
 #include "controller/cli/watch/screen.h"
 
-#include <algorithm>
+#include <sstream>
+
+#include "controller/cli/render/text.h"
 
 namespace drover::cli {
 
@@ -8,20 +10,22 @@ Screen::~Screen() {
   if (began_) out_ << "\x1b[?25h" << std::flush;
 }
 
-void Screen::Draw(const std::string& text) {
+void Screen::Draw(const std::string& text, int columns) {
   if (began_ && text == drawn_) return;
   // One write for the whole frame, each line erased behind its end: no flicker.
   std::string frame;
   if (!began_) frame += "\x1b[?25l";
-  const auto up = std::count(drawn_.begin(), drawn_.end(), '\n');
-  if (up > 0) frame += "\x1b[" + std::to_string(up) + "A\r";
-  for (const char c : text) {
-    if (c == '\n') frame += "\x1b[K";
-    frame += c;
+  if (rows_ > 0) frame += "\x1b[" + std::to_string(rows_) + "A\r";
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    // Behind a full row, that would erase its last character.
+    const int width = DisplayWidth(Sanitize(line));
+    frame += line + (columns > 0 && width > 0 && width % columns == 0 ? "\n" : "\x1b[K\n");
   }
   frame += "\x1b[J";
   out_ << frame << std::flush;
   drawn_ = text;
+  rows_ = RowsOf(text, columns);
   began_ = true;
 }
 

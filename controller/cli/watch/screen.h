@@ -16,13 +16,14 @@ class Screen {
   Screen(const Screen&) = delete;
   Screen& operator=(const Screen&) = delete;
 
-  // Replaces what was drawn last by `text`, whose lines end with a line feed and are no wider than
-  // the terminal. Writes nothing where it is the same.
-  void Draw(const std::string& text);
+  // Replaces what was drawn last by `text`, whose lines end with a line feed. They may be wider
+  // than the terminal if its `columns` are given. Writes nothing where it is the same.
+  void Draw(const std::string& text, int columns = 0);
 
  private:
   std::ostream& out_;
   std::string drawn_;
+  int rows_ = 0;
   bool began_ = false;
 };
 

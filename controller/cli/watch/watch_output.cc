@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/cli/render/event.h"
+#include "controller/cli/render/text.h"
 
 namespace drover::cli {
 namespace {
@@ -94,8 +95,14 @@ void WatchOutput::Redraw(const std::string& notice, bool whole) {
   if (!whole) view.height = std::max(4, session_.env().size().rows - 1);
   drawn_at_ = Steady::now();
   is_new_ = false;
-  const Lines lines = render_(view);
-  if (!lines.empty() || describe_) screen_->Draw(Print(lines, view));
+  const int columns = session_.env().size().columns, rows = view.height;
+  Lines lines = render_(view);
+  // The terminal wraps commands, and rows that scroll away could not be redrawn.
+  while (view.height > 4 && RowsOf(Print(lines, view), columns) > rows) {
+    --view.height;
+    lines = render_(view);
+  }
+  if (!lines.empty() || describe_) screen_->Draw(Print(lines, view), columns);
 }
 
 }  // namespace drover::cli

@@ -156,6 +156,16 @@ TEST_F(FactsTest, ALongBootIsOnlyCalledStarting) {
   EXPECT_EQ(Print(RenderRunningStep(rollout_, view_), view_), "  ◷ Starting search, 95 s\n");
 }
 
+TEST_F(FactsTest, TheLiveLineKeepsItsCommandOnANarrowTerminal) {
+  rollout_.set_state(v1::ROLLOUT_STATE_ROLLING);
+  const std::string command = "drover logs h1/shop/opensearch --tail 200";
+  rollout_.mutable_wait()->set_reason("the cluster to list it; to see why it has not joined: " +
+                                      command);
+  view_.height = 23;
+  for (view_.width = 20; view_.width < 130; ++view_.width)
+    EXPECT_THAT(Print(RenderRunningStep(rollout_, view_), view_), HasSubstr(command + "\n"));
+}
+
 TEST_F(FactsTest, ShardsThatStayClosedNameWhatTheRolloutWaitsFor) {
   rollout_.set_state(v1::ROLLOUT_STATE_ROLLING);
   v1::Cell& cell = *rollout_.mutable_members(0)->add_cells();

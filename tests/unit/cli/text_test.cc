@@ -1,6 +1,7 @@
 #include "controller/cli/render/text.h"
 
 #include <gtest/gtest.h>
+#include <algorithm>
 
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/line.h"
@@ -28,7 +29,7 @@ TEST(Truncate, NeverSplitsACharacter) {
 
 TEST(Wrap, KeepsCommandsAndPathsWholeSoThatTheyCanBePasted) {
   using Parts = std::vector<std::string>;
-  const auto wrap = [](const std::string& text) { return Wrap(text, 20, Copyable::kKeepWhole); };
+  const auto wrap = [](const std::string& text) { return Wrap(text, 20); };
   EXPECT_EQ(wrap("then run: sudo drover repair . --plan; it changes nothing at all"),
             (Parts{"then run:", "sudo drover repair . --plan;", "it changes nothing", "at all"}));
   EXPECT_EQ(wrap("check that (sudo drover host ls), or not"),
@@ -41,6 +42,27 @@ TEST(Wrap, KeepsCommandsAndPathsWholeSoThatTheyCanBePasted) {
             (Parts{"it is in", "/var/lib/drover/failed.log", "on h1"}));
   EXPECT_EQ(wrap("Drover asks Docker which image it has"),
             (Parts{"Drover asks Docker", "which image it has"}));
+}
+
+TEST(Wrap, KeepsRequestsAndQuotedArgumentsWholeAtEveryWidth) {
+  for (const std::string command :
+       {R"(PUT _cluster/settings {"persistent": {"a": null, "b": "x}, \" y. z"}})",
+        "DELETE _cluster/voting_config_exclusions?wait_for_removal=false",
+        R"(docker exec os curl -H 'Content-Type: application/json' -d '{"a": 1, "b": 2}')",
+        "drover restart shop --waive P2 --reason 'one, two; three' --yes",
+        "ss -ltnp 'sport = :9200'"}) {
+    const std::string text = "to go on (" + command + "), or wait for the end";
+    for (int width = 20; width < 120; ++width) {
+      const std::vector<std::string> lines = Wrap(text, width);
+      EXPECT_TRUE(std::ranges::any_of(
+          lines, [&](const std::string& line) { return line.find(command) != std::string::npos; }))
+          << command << " at " << width;
+      EXPECT_LE(DisplayWidth(lines.back()), width);
+      EXPECT_EQ(Line(text).Print(width, false), text);
+      const std::string cut = Truncate(text, width);
+      EXPECT_TRUE(cut == "to go on …" || cut.find(command) != std::string::npos) << cut;
+    }
+  }
 }
 
 TEST(Wrap, BreaksAtSpacesAndKeepsLineBreaks) {
@@ -103,6 +125,16 @@ TEST(RetrySpan, DoublesUpToTwelveTimes) {
     seconds.push_back(RetrySpan(attempt, limits).count() / 1000);
   }
   EXPECT_EQ(seconds, (std::vector<int64_t>{1, 2, 4, 8, 12, 12}));
+}
+
+TEST(Screen, CountsTheRowsThatTheTerminalWraps) {
+  std::ostringstream out;
+  Screen screen(out);
+  screen.Draw("\x1b[2mabcdefgh\x1b[0m\nabcde\n", 4);
+  EXPECT_EQ(out.str(), "\x1b[?25l\x1b[2mabcdefgh\x1b[0m\nabcde\x1b[K\n\x1b[J");
+  out.str("");
+  screen.Draw("", 4);
+  EXPECT_EQ(out.str(), "\x1b[4A\r\x1b[J");
 }
 
 TEST(Screen, RedrawsInPlaceAndBringsTheCursorBack) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/member_grid.h"
@@ -186,8 +187,11 @@ Lines RenderRunningStep(const v1::Rollout& rollout, const View& given) {
   }
   Lines out;
   for (const std::string& step : steps) {
-    out.push_back(Line("  ").Add("◷", Tone::kBusy).Add(" " + view.rewrite(step)));
+    Line start = Line("  ").Add("◷", Tone::kBusy).Add(" ");
+    for (const std::string& part : Wrap(view.rewrite(step), view.width - start.width()))
+      out.push_back(std::exchange(start, Line("    ")).Add(part));
   }
+  if (view.height > 0) out.resize(std::min(out.size(), static_cast<size_t>(view.height)));
   if (!view.notice.empty()) AppendWrapped(out, view.notice, 4, Tone::kWarn, view);
   return out;
 }
