@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "common/base/printed_requests.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/model/agent_endpoint.h"
@@ -29,6 +30,7 @@ std::string CurlInContainer(const ClusterSpec& spec, const World& world, const A
   std::string method, path, body;
   std::istringstream words(request);
   std::getline(words >> method >> path >> std::ws, body);
+  if (path.starts_with('/')) path.erase(0, 1);
   const ServiceView* service = world.Service(at.host, at.project, at.service);
   const std::string container =
       service != nullptr && service->container
@@ -68,11 +70,21 @@ std::string CancelCopy(const std::string& index, int shard, const std::string& n
          ", \"shard\": " + std::to_string(shard) + ", \"node\": " + JsonString(node) + "}}]}";
 }
 
-std::string HowToSend(const ClusterSpec& spec, const World& world) {
+std::string HowToSend(const ClusterSpec& spec, const World& world, const std::string& text) {
   const auto at = FirstAgentEndpoint(spec);
-  if (!at) return "";
-  return "to send a request without a published port, run on " + at->host + ": " +
-         CurlInContainer(spec, world, *at, "METHOD PATH BODY");
+  std::vector<std::string> commands;
+  for (size_t i = 0; at && i < text.size(); ++i) {
+    const std::string request =
+        text.substr(i, printed::RequestLength(std::string_view(text).substr(i)));
+    // Without a body, PUT only names an API.
+    if (request.starts_with("POST") || request.starts_with("DELETE") || request.ends_with('}'))
+      commands.push_back(CurlInContainer(spec, world, *at, request));
+    i += request.size();
+  }
+  if (commands.empty()) return "";
+  // No script, because the requests may be alternatives.
+  return "without a published port, run on " + at->host + ": " +
+         Joined(commands, "; for the next request: ");
 }
 
 std::string ScriptToSend(const ClusterSpec& spec, const World& world, const std::string& purpose,
@@ -94,13 +106,6 @@ std::string ComposeCommand(const HostView* host) {
   const bool standalone = host != nullptr && !host->compose_versions.empty() &&
                           host->compose_versions.front().starts_with("docker-compose");
   return standalone ? "docker-compose" : "docker compose";
-}
-
-bool ContainsRequest(const std::string& text) {
-  for (const char* method : {"PUT ", "POST ", "DELETE "}) {
-    if (text.find(method) != std::string::npos) return true;
-  }
-  return false;
 }
 
 }  // namespace drover::rollout

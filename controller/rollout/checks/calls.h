@@ -30,8 +30,9 @@ std::string PutRepository(const std::string& name, const std::string& type,
 std::string CancelCopy(const std::string& index, int shard, const std::string& node);
 
 // For a cluster that is reached through its agents, whose port may be closed to the operator: a
-// clause that says how to send a request. Empty for any other cluster.
-std::string HowToSend(const ClusterSpec& spec, const World& world = {});
+// clause with a command for each request in `text` that changes something. Empty if there is none,
+// and for any other cluster.
+std::string HowToSend(const ClusterSpec& spec, const World& world, const std::string& text);
 
 // For such a cluster, the end of a remedy: a clause with `purpose`, and a script that sends
 // `requests` ("METHOD PATH [BODY]") in their order. Empty for any other cluster.
@@ -43,9 +44,6 @@ void AddToRemedy(const std::string& text, std::string* remedy);
 
 // "docker compose", or "docker-compose" if the host has only that. `host` may be null.
 std::string ComposeCommand(const HostView* host);
-
-// Whether `text` contains a request that changes something.
-bool ContainsRequest(const std::string& text);
 
 }  // namespace drover::rollout
 

@@ -81,10 +81,9 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
     if (is_busy && finding.verdict != Verdict::kPass)
       finding = NotChecked("rollout " + world.other_rollout + " is changing the cluster", "");
     const bool has_script = finding.remedy.find("\n\n") != std::string::npos;
-    if (!has_script && ContainsRequest(finding.remedy)) {
-      if (const std::string how = HowToSend(spec, world); !how.empty())
-        finding.remedy += "; " + how;
-    }
+    if (const std::string how = has_script ? "" : HowToSend(spec, world, finding.remedy);
+        !how.empty())
+      finding.remedy += "; " + how;
     // One cause blocks once: P1 for the cluster and P23 for a host, and neither can be waived.
     Check judged = check;
     if (unreachable || is_busy ||

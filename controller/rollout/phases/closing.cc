@@ -1,6 +1,7 @@
 #include "controller/rollout/phases/closing.h"
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
+#include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
@@ -108,7 +109,8 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
     lines.push_back("send these requests to " + plan.spec.name +
                     (uuid.empty() ? "" : ", if GET / shows cluster_uuid " + uuid) + ":");
     lines.insert(lines.end(), requests.begin(), requests.end());
-    if (const std::string how = HowToSend(plan.spec); !how.empty()) lines.push_back(how);
+    if (const std::string how = HowToSend(plan.spec, {}, Joined(requests, "\n")); !how.empty())
+      lines.push_back(how);
   }
   if (lines.empty())
     lines.emplace_back("the rollout has no setting to restore and no node to start");

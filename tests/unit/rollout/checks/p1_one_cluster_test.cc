@@ -89,5 +89,14 @@ TEST(P1Test, APrintedRequestSaysHowToSendItIfThePortMayBeClosed) {
   EXPECT_THAT(RunOne("P6", world).remedy, ::testing::Not(::testing::HasSubstr("curl")));
 }
 
+TEST(P1Test, TheCommandForARequestIsFilledIn) {
+  World world = HealthyWorld();
+  world.cluster.last_committed_config = world.cluster.last_accepted_config = {"gone"};
+  EXPECT_THAT(
+      RunOne("P5", world, ThroughAgents()).remedy,
+      ::testing::ContainsRegex("-X POST '[^ ]*exclusions.node_ids=gone'; for the next request: "
+                               "docker exec .* -X DELETE '[^ ]*wait_for_removal=false'$"));
+}
+
 }  // namespace
 }  // namespace drover::rollout
