@@ -191,9 +191,13 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   const auto later = upgrades.ChangesAfter(id);
   const auto release = rollout::ReleaseOf(later.empty() ? *undone.plan : *later.front()->plan);
   if (release && !id.empty() && undone.plan->ChangesVersion() && !spec.external_files) {
-    request.target_notes.push_back(
-        "afterwards, automatic upgrades and version ranges wait for a release newer than " +
-        release->ToString());
+    const rollout::Plan& plan = *undone.plan;
+    const auto back = rollout::ReleaseIn(
+        plan.members.empty() ? "" : plan.members.front().from_image, plan.from_version);
+    const rollout::Version first = rollout::FirstSkipped(back.value_or(*release), *release);
+    request.target_notes.push_back("afterwards, timers and version ranges skip " +
+                                   (first < *release ? first.ToString() + " to " : "") +
+                                   release->ToString());
   }
   NoteEarlierHop(upgrades, *undone.plan, &request);
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));

@@ -136,7 +136,7 @@ class TargetLookup {
     return !rollout::VersionsInRange({version}, range, running_.Tag()).empty();
   }
 
-  // A failed major upgrade must not hold back the patches of the running version. Returns them all.
+  // A release outside the range holds nothing back. Returns them all.
   rollout::Rejections KeepRejectionsIn(const std::string& range) {
     for (const auto& [release, cluster] : request_.rejected_elsewhere) {
       if (const auto version = rollout::ParseVersion(release))

@@ -33,10 +33,8 @@ std::array<rollout::ReleaseChoice, 3> ChooseByColumn(const std::vector<rollout::
   std::array<rollout::ReleaseChoice, 3> choices;
   for (size_t i = 0; i < choices.size(); ++i) {
     std::vector<rollout::Version> candidates = available;
-    rollout::RunningRelease in_column = running;
     std::erase_if(candidates, [&](const auto& one) { return column_of(one) != i; });
-    std::erase_if(in_column.rejected, [&](const auto& one) { return column_of(one.first) != i; });
-    choices.at(i) = ChooseRelease(candidates, in_column, {}, spec, world);
+    choices.at(i) = ChooseRelease(candidates, running, {}, spec, world);
   }
   return choices;
 }

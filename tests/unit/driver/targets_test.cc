@@ -239,6 +239,31 @@ TEST_F(TargetsTest, TheTargetKeepsThePrefixAndSuffixOfTheRunningTag) {
   EXPECT_EQ(result_.image, "") << "one node's form is not given to the others";
 }
 
+TEST_F(TargetsTest, ARollbackHidesNoReleaseThatASmallerStepReaches) {
+  const auto latest_after_rollback_of = [this](const std::string& version) {
+    rollout::Plan plan = rollout::testing::HealthyPlan();
+    plan.members.front().to_image = "r/opensearch:" + version;
+    history_.assign(2, {});
+    history_[1].id = RolloutId("a");
+    history_[1].phase = rollout::Phase::kSucceeded;
+    history_[1].plan = std::make_shared<const rollout::Plan>(plan);
+    plan.request.kind = rollout::Kind::kRollback;
+    plan.undo = rollout::Undo();
+    plan.undo->rollout = "a";
+    history_[0].id = RolloutId("b");
+    history_[0].phase = rollout::Phase::kRolledBack;
+    history_[0].plan = std::make_shared<const rollout::Plan>(plan);
+    return To("latest");
+  };
+  Run("2.17.0", "r/opensearch:2.17.0");
+  hosts_.registry =
+      fleet::ImageTags{{"2.17.0", "2.17.1", "2.18.0", "2.19.4", "3.5.0", "3.8.0"}, ""};
+  EXPECT_EQ(latest_after_rollback_of("3.8.0"), "2.19.4");
+  EXPECT_THAT(result_.target_notes, Contains(HasSubstr("3.8.0 is held back")));
+  hosts_.registry->tags.resize(4);
+  EXPECT_EQ(latest_after_rollback_of("2.19.4"), "2.17.1");
+}
+
 TEST_F(TargetsTest, ARangeDoesNotReinstallWhatWasRolledBack) {
   const auto add = [this](const std::string& id, rollout::Phase phase, const std::string& undoes) {
     rollout::Plan plan = rollout::testing::HealthyPlan();
@@ -303,7 +328,8 @@ TEST_F(TargetsTest, ACampaignsClusterIsDoneAfterTheLastHopOfItsOwnTarget) {
 TEST_F(TargetsTest, AfterAFailureARangeTakesOnlyNewerReleases) {
   Run("2.19.1", "r/opensearch:2.19.1");
   AddReturn("3.2.0", rollout::Phase::kAborted);
-  EXPECT_EQ(To("latest"), "nothing");
+  EXPECT_EQ(To("3"), "nothing");
+  EXPECT_EQ(To("latest"), "2.19.10");
   EXPECT_EQ(To("patch"), "2.19.10") << "3.2.0 is outside this range";
   AddReturn("2.19.10", rollout::Phase::kPaused);
   EXPECT_EQ(To("patch"), "nothing");

@@ -13,11 +13,19 @@
 namespace drover::rollout {
 namespace {
 
+// A failed upgrade says nothing about the releases that a smaller step reaches.
+Rejections::const_iterator FindRejection(const Version& version, const RunningRelease& running) {
+  const auto found = running.rejected.lower_bound(version);
+  return found != running.rejected.end() && version >= FirstSkipped(running.Tag(), found->first)
+             ? found
+             : running.rejected.end();
+}
+
 // Empty if nothing speaks against it.
 std::string WhyHeldBack(const Version& version, const RunningRelease& running,
                         const PlanRequest& request, const ClusterSpec& spec,
                         const std::vector<Application>& applications) {
-  if (const auto found = running.rejected.lower_bound(version); found != running.rejected.end()) {
+  if (const auto found = FindRejection(version, running); found != running.rejected.end()) {
     return "the upgrade to " + (found->first == version ? "it" : found->first.ToString()) + " " +
            found->second.what + "; to install it, use --to " + version.ToString();
   }
@@ -83,6 +91,12 @@ std::optional<Version> ReleaseIn(const std::string& image, const std::string& ve
 
 std::optional<Version> ReleaseOf(const Plan& plan) {
   return ReleaseIn(plan.members.empty() ? "" : plan.members.front().to_image, plan.Target());
+}
+
+Version FirstSkipped(const Version& running, const Version& rejected) {
+  if (rejected.major != running.major) return {running.major + 1, 0, 0};
+  if (rejected.minor != running.minor) return {running.major, running.minor + 1, 0};
+  return std::min(rejected, Version{running.major, running.minor, running.patch + 1});
 }
 
 bool HasRevision(const std::string& pattern) { return WithoutRevision(pattern) != pattern; }
@@ -216,7 +230,7 @@ ReleaseChoice ChooseRelease(const std::vector<Version>& candidates, const Runnin
     }
     if (choice.newest) continue;
     choice.newest = version;
-    choice.rejected = running.rejected.lower_bound(version) != running.rejected.end();
+    choice.rejected = FindRejection(version, running) != running.rejected.end();
     choice.held_back = std::move(why);
   }
   return choice;

@@ -35,6 +35,8 @@ struct Rejection {
   std::string patch = {};    // its OpenSearch version, if the minor version would have stayed
 };
 using Rejections = std::map<Version, Rejection>;
+// Ranges skip the releases from this one to `rejected`: 3.0.0 for 2.19.4 and 3.8.0.
+Version FirstSkipped(const Version& running, const Version& rejected);
 
 // What a cluster runs.
 struct RunningRelease {
