@@ -411,6 +411,7 @@ void ApplyReport(const pb::HostReport& report, Time now, rollout::HostView* view
   if (!report.engine_version().empty()) ApplyVersions(report, view);
   view->kernel_settings.clear();
   view->kernel_settings.insert(report.kernel_settings().begin(), report.kernel_settings().end());
+  view->addresses = {report.addresses().begin(), report.addresses().end()};
   view->memory_available_bytes = report.memory_available_bytes();
   if (!report.policy_summary().empty()) {
     view->policy_summary.assign(report.policy_summary().begin(), report.policy_summary().end());

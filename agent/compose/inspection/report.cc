@@ -1,3 +1,4 @@
+#include <re2/re2.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -79,6 +80,16 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
     entry->set_container_port(port.container_port);
     entry->set_ephemeral(port.ephemeral);
   }
+}
+
+// Not by getifaddrs, whose netlink socket the agent's systemd unit does not allow.
+void AddHostAddresses(v1::HostReport* report) {
+  static const RE2 local(R"(\|-- (\S+)[^|]*?/32 host LOCAL)");
+  const std::string routes = ReadFile("/proc/self/net/fib_trie", size_t{1} << 20).value_or("");
+  re2::StringPiece rest(routes);
+  std::set<std::string> addresses;
+  for (std::string one; RE2::FindAndConsume(&rest, local, &one);) addresses.insert(one);
+  report->mutable_addresses()->Add(addresses.begin(), addresses.end());
 }
 
 void FillRun(const health::NodeRun& run, v1::NodeRun* to) {
@@ -279,6 +290,7 @@ v1::HostReport HostReporter::Report() {
     }
     AddDisks(scan, &report);
     AddKernelSettings(&report);
+    AddHostAddresses(&report);
     report.set_memory_available_bytes(AvailableMemory());
     AddVersions(&report);
   } catch (const std::exception& error) {

@@ -83,15 +83,73 @@ bool MeansAnother(const CheckInput& in, const NodeView& self, const Address& see
       });
 }
 
-bool FindsNobody(const CheckInput& in, const Match& match) {
-  const std::vector<Address> seeds = SeedsOf(NextSetting(in, match, kSeedHosts));
-  const std::set<std::string> names = NamesOf(in, match);
-  const bool other_ways = !StartedWith(in, *match.node, "discovery.seed_providers").empty();
-  return !seeds.empty() && !other_ways &&
-         std::all_of(seeds.begin(), seeds.end(), [&](const Address& seed) {
-           return (IsLocal(seed.host) || names.contains(seed.host)) &&
-                  !MeansAnother(in, *match.node, seed);
+bool IsItself(const CheckInput& in, const Match& match, const Address& seed) {
+  return (IsLocal(seed.host) || NamesOf(in, match).contains(seed.host)) &&
+         !MeansAnother(in, *match.node, seed);
+}
+
+// False only if all addresses of the node are known, and stay as they are.
+bool MayLeadTo(const Match& match, const Address& seed) {
+  if (match.node == nullptr || match.service == nullptr || !match.service->container) return true;
+  const auto may_move = [](const Difference& one) {
+    return one.kind == DifferenceKind::kSetting || one.name.starts_with("network.") ||
+           one.name.starts_with("transport.");
+  };
+  if (std::ranges::any_of(match.service->differences, may_move)) return true;
+  const ContainerView& container = *match.service->container;
+  const Address at = Split(match.node->transport_address);
+  std::set<std::string> hosts(container.addresses.begin(), container.addresses.end());
+  std::set<std::string> ports = {"", at.port};
+  hosts.insert(at.host);
+  for (const ContainerView::Port& port : container.ports) {
+    hosts.insert(port.host_ip);
+    ports.insert({std::to_string(port.host_port), std::to_string(port.container_port)});
+  }
+  if (container.host_network || hosts.contains("") || hosts.contains("0.0.0.0")) {
+    if (!match.host->addresses.contains(at.host)) return true;
+    hosts.insert(match.host->addresses.begin(), match.host->addresses.end());
+  }
+  return hosts.contains(seed.host) &&
+         (ports.contains(seed.port) || seed.port.find('-') != std::string::npos);
+}
+
+// A name may resolve to any node, and an address of another network may be translated.
+bool IsVacant(const CheckInput& in, const NodeView& self, const Address& seed) {
+  const std::string network = seed.host.substr(0, seed.host.find('.')) + ".";
+  return seed.host.find_first_not_of("0123456789.") == std::string::npos &&
+         self.transport_address.starts_with(network) &&
+         in.matches.size() >= in.world.cluster.nodes.size() &&
+         std::ranges::none_of(in.matches, [&](const Match& other) {
+           return other.node != &self && MayLeadTo(other, seed);
          });
+}
+
+// The node that started last has found the others, so such seed hosts lead to a proxy.
+bool JoinsThroughVacantSeeds(const CheckInput& in) {
+  const NodeView& last = *std::ranges::min_element(in.world.cluster.nodes, {}, &NodeView::uptime);
+  const std::vector<Address> seeds = SeedsOf(StartedWith(in, last, kSeedHosts));
+  return !seeds.empty() &&
+         std::ranges::all_of(seeds, [&](const Address& seed) { return IsVacant(in, last, seed); });
+}
+
+// What follows the setting's name; empty if a seed host may be another node.
+std::string WhyFindsNobody(const CheckInput& in, const Match& match) {
+  const std::vector<Address> seeds = SeedsOf(NextSetting(in, match, kSeedHosts));
+  const auto is_settings_file = [](const std::string& file) {
+    return file.ends_with("/opensearch.yml");
+  };
+  if (seeds.empty() || !NextSetting(in, match, "discovery.seed_providers").empty() ||
+      (match.service->comparison &&
+       std::ranges::any_of(match.service->comparison->edited_files, is_settings_file)))
+    return "";
+  const auto is_itself = [&](const Address& seed) { return IsItself(in, match, seed); };
+  if (std::ranges::all_of(seeds, is_itself)) return "lists only the node itself";
+  const auto is_useless = [&](const Address& seed) {
+    return is_itself(seed) || IsVacant(in, *match.node, seed);
+  };
+  return std::ranges::all_of(seeds, is_useless) && !JoinsThroughVacantSeeds(in)
+             ? "has no address of another node"
+             : "";
 }
 
 // Another node that may be cluster manager: the one to be found.
@@ -107,15 +165,18 @@ Finding RunP34(const CheckInput& in) {
   for (const Match& match : in.matches) {
     if (match.node == nullptr || match.service == nullptr) continue;
     const NodeView* other = AnotherManager(in, *match.node);
-    if (other == nullptr || !FindsNobody(in, match)) continue;
-    problems.push_back(
-        {match.Name() + " would not discover other nodes: " + kSeedHosts +
-             " lists only the node itself (" + NextSetting(in, match, kSeedHosts) + ")",
-         "in " + std::string(kSeedHosts) + " of " + match.Name() +
-             ", also list the other cluster managers, " + other->name + " for example"});
+    const std::vector<std::string>& asked = in.request.members;
+    const bool stays = !asked.empty() && std::ranges::count(asked, match.Name()) == 0;
+    const std::string why = other == nullptr || stays ? "" : WhyFindsNobody(in, match);
+    if (why.empty()) continue;
+    problems.push_back({match.Name() + " would not discover other nodes: " + kSeedHosts + " " +
+                            why + " (" + NextSetting(in, match, kSeedHosts) + ")",
+                        "in " + std::string(kSeedHosts) + " of " + match.Name() +
+                            ", list the other cluster managers, such as " + other->name + " at " +
+                            other->transport_address});
   }
   if (!problems.empty()) return BlockOf(problems);
-  return Pass("every node can discover the others after a restart");
+  return Pass("each node has a seed host that may be another node");
 }
 
 }  // namespace

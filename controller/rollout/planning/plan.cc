@@ -304,6 +304,7 @@ const std::vector<std::string>& WantedEnvironment() {
                                       "cluster.initial_master_nodes",
                                       "discovery.type",
                                       "discovery.seed_hosts",
+                                      "discovery.seed_providers",
                                       "path.repo",
                                       "path.data",
                                       "DISABLE_INSTALL_DEMO_CONFIG",
