@@ -245,6 +245,7 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   view.built = service.built();
   view.depends_on.insert(service.depends_on().begin(), service.depends_on().end());
   view.compose.assign(service.compose().begin(), service.compose().end());
+  view.unset_variables.assign(service.unset_variables().begin(), service.unset_variables().end());
   if (const pb::BackupEstimate& backup = service.backup(); service.has_backup()) {
     view.backup = {backup.copied_bytes(), backup.directory(), backup.device(), backup.free_bytes(),
                    backup.on_data_disk()};

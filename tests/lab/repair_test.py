@@ -238,6 +238,18 @@ class LongVersionTest(RepairCase):
 
 
 class LongCauseTest(RepairCase):
+    def test_the_application_starts_without_its_launcher(self):
+        self.start_one(OLD)
+        self.shell(*self.compose, "stop")
+        app = f'    image: {images.reference("${TAG}")}\n    entrypoint: [sleep, "600"]\n    environment: {{SALT: "${{APP_SALT}}"}}\n'
+        self.edit("services:\n", f"services:\n  app:\n{app}  worker:\n{app}")
+        self.shell(*self.compose, "up", "--no-start", "app", TAG=OLD, APP_SALT="x")
+        output = self.expect(self.drover(*REPAIR), 0, "start worker in your usual way, because no file sets APP_SALT and TAG")
+        self.paste(output, "docker start")
+        app = self.containers()["app"]
+        self.assertTrue(app["State"]["Running"])
+        self.assertIn("SALT=x", app["Config"]["Env"])
+
     def test_ownership_memory_and_damaged_metadata(self):
         self.start_one(OLD)
         self.shell(*self.compose, "stop")

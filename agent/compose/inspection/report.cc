@@ -11,6 +11,7 @@
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/host_reporter.h"
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/project/shell_variables.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/image_store.h"
 #include "common/base/files.h"
@@ -201,6 +202,10 @@ void AddComposeCommands(Compose* compose, const ProjectView& view, v1::Project* 
     if (way == nullptr || (is_current && !service.built() && !container.has_dashboards())) continue;
     for (const std::string& word : ComposeCommandOf(compose, way->place))
       service.add_compose(ValidUtf8(word));
+    if (!way->files.ok()) continue;
+    for (const std::string& name :
+         VariablesOnlyInShell(*way->files, service.name(), way->place.shell))
+      service.add_unset_variables(name);
   }
 }
 

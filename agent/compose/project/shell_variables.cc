@@ -1,5 +1,7 @@
 #include "agent/compose/project/shell_variables.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <cctype>
 #include <optional>
@@ -219,6 +221,32 @@ Values ShellVariables(const ProjectFiles& files, const std::string& service,
     found[entry.variable] = value->second;
   }
   return found;
+}
+
+std::set<std::string> VariablesOnlyInShell(const ProjectFiles& files, const std::string& service,
+                                           const Values& shell) {
+  static const RE2 needed(R"(\$(?:\$|\{(\w+)(?:\}|:?\?)|([A-Za-z_]\w*)))");
+  static const RE2 required(R"(\$(?:\$|\{(\w+):?\?()))");
+  std::set<std::string> names;
+  for (const FileGroup& group : files.groups) {
+    const auto add = [&](const YAML::Node& node, const RE2& use) {
+      const std::string text = YAML::Dump(node);
+      re2::StringPiece rest(text);
+      for (std::string braced, bare; RE2::FindAndConsume(&rest, use, &braced, &bare);) {
+        if (IsUnset(group.variables, braced + bare) || shell.contains(braced + bare))
+          names.insert(braced + bare);
+      }
+    };
+    for (const ComposeDocument& document : group.documents) {
+      add(document.root, required);
+      for (const ServiceDefinition& definition : DefinitionsOf(files, document, service)) {
+        add(definition.node, needed);
+        for (const auto& [name, text] : EntriesOf(Merged(definition.node, "environment")))
+          add(YAML::Node(text), needed);
+      }
+    }
+  }
+  return names;
 }
 
 std::set<std::string> WithheldVariables(const ProjectFiles& files, const std::string& service,

@@ -29,6 +29,11 @@ std::map<std::string, std::string> ShellVariables(const ProjectFiles& files,
 std::set<std::string> WithheldVariables(const ProjectFiles& files, const std::string& service,
                                         const ContainerDetail& container);
 
+// The variables that `up` of the service needs from a shell: its own that have no default, and
+// those that any service requires. `shell` is that of the ProjectPlace.
+std::set<std::string> VariablesOnlyInShell(const ProjectFiles& files, const std::string& service,
+                                           const std::map<std::string, std::string>& shell);
+
 // The variable that no file sets and that is all that the tag of the service's image lacks, with
 // its value in `image()`. Empty if it has a default, or is used for anything but images: an edit
 // replaces it by the tag, and nothing could read it from the container afterwards.

@@ -2,10 +2,10 @@
 // anything beside a node that runs: a second one would open the same data.
 #include "common/base/printed_commands.h"
 #include "controller/model/version.h"
-#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/drain_plan.h"
 #include "controller/rollout/planning/from_files.h"
+#include "controller/rollout/planning/health/dependencies.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -16,11 +16,12 @@ Problem NotRunning(const CheckInput& in, const Match& match) {
   const ServiceView& service = *match.service;
   const std::string where = Place(*match.spec);
   if (in.spec.service) {
+    const std::string start = StartCommand(service);
     return ProblemAt(where,
                      "its container " +
                          (service.container ? "is " + service.container->state : "does not exist"),
-                     "start it first: " + ComposeCommand(match.host) + " up -d " + service.name +
-                         " in " + match.project->working_dir + " on " + match.spec->host);
+                     start.empty() ? "first " + StartAsUsual(service)
+                                   : "start it first, on " + match.spec->host + ": " + start);
   }
   if (!service.container) {
     return ProblemAt(

@@ -71,8 +71,12 @@ std::string BuildRemedy(const CheckInput& in, const Match& match) {
   return "change the Dockerfile or its build arguments" +
          std::string(has_version_tag ? ", and the tag in the Compose file," : "") + " to " +
          version + ". Then keep the running image for a rollback, and build the new one, on " +
-         match.spec->host + ". Then upgrade:\n\n" + keep + compose + " build " +
-         ShellWord(service.name) + "\n" + printed::Upgrade(in.spec.name, version) + " --from-files";
+         match.spec->host +
+         (service.unset_variables.empty()
+              ? ""
+              : ", in a shell that sets " + Join(service.unset_variables)) +
+         ". Then upgrade:\n\n" + keep + compose + " build " + ShellWord(service.name) + "\n" +
+         printed::Upgrade(in.spec.name, version) + " --from-files";
 }
 
 Problem TagProblem(const CheckInput& in, const Match& match) {

@@ -81,6 +81,30 @@ std::string SettingNamedIn(const std::string& cause, const DiagnosedNode& node) 
   return first;
 }
 
+// Each after those that it depends on.
+void AdviseOnStopped(std::vector<const ServiceView*> stopped, std::vector<Advice>* advice) {
+  std::vector<std::string> names, commands, by_owner;
+  while (!stopped.empty()) {
+    auto next = std::ranges::find_if(stopped, [&stopped](const ServiceView* one) {
+      return std::ranges::none_of(stopped, [one](const ServiceView* other) {
+        return one->depends_on.contains(other->name);
+      });
+    });
+    if (next == stopped.end()) next = stopped.begin();
+    if (const std::string command = StartCommand(**next); command.empty()) {
+      by_owner.push_back(StartAsUsual(**next));
+    } else {
+      names.push_back((*next)->name);
+      commands.push_back(command);
+    }
+    stopped.erase(next);
+  }
+  if (!names.empty())
+    advice->push_back(
+        {"Drover starts only the nodes. To start " + Join(names) + ":", Joined(commands, " && ")});
+  if (!by_owner.empty()) advice->push_back({"Afterwards, " + Joined(by_owner, "; ") + "."});
+}
+
 }  // namespace
 
 std::optional<Advice> DataObstacle(const DiagnosedNode& node) {
@@ -200,23 +224,20 @@ std::vector<Advice> AdviceAfterRepair(const std::vector<DiagnosedNode>& nodes, c
   for (const DiagnosedNode& node : nodes) {
     const ProjectView* project = world.Project(node.member.host, node.member.project);
     if (!node.down || !seen.insert(project).second) continue;
-    std::vector<std::string> stopped;
+    std::vector<const ServiceView*> stopped;
     for (const ServiceView& service : project->services) {
       if (service.node != nullptr) continue;
       const bool is_started =
           std::ranges::any_of(StoppedDependencies(node.service, *project),
                               [&service](const ServiceView* one) { return one == &service; });
       if (!is_started && (!service.container || service.container->state != "running"))
-        stopped.push_back(service.name);
+        stopped.push_back(&service);
       const std::string& image = service.container ? service.container->image : service.image;
       if (IsDashboards(image) && ParseImage(image).tag != version)
         advice.push_back({"Dashboards needs the version of the nodes: check the image of " +
                           service.name + "."});
     }
-    if (stopped.empty() || node.facts().compose.empty()) continue;
-    std::string command = ShellCommand(node.facts().compose) + " up -d --no-deps";
-    for (const std::string& name : stopped) command += " " + ShellWord(name);
-    advice.push_back({"Drover starts only the nodes. To start " + Join(stopped) + ":", command});
+    AdviseOnStopped(stopped, &advice);
   }
   return advice;
 }

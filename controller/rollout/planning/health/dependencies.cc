@@ -57,6 +57,26 @@ std::vector<const ServiceView*> LostDependencies(const ServiceView& node,
   return lost;
 }
 
+std::string UpCommand(const ServiceView& service, const std::string& options) {
+  if (service.compose.empty() || !service.unset_variables.empty()) return "";
+  return ShellCommand(service.compose) + " up -d " + options + ShellWord(service.name);
+}
+
+std::string StartCommand(const ServiceView& service) {
+  std::string up = UpCommand(service, "--no-deps ");
+  // The image of Dashboards follows that of the nodes.
+  if (!service.container || (service.container->dashboards && !up.empty())) return up;
+  return (service.container->state == "paused" ? "docker unpause " : "docker start ") +
+         ShellWord(service.container->name);
+}
+
+std::string StartAsUsual(const ServiceView& service) {
+  return "start " + service.name + " in your usual way" +
+         (service.unset_variables.empty()
+              ? ""
+              : ", because no file sets " + ListInWords(service.unset_variables));
+}
+
 std::string DescribeDependencies(const ServiceView& node, const ProjectView& project) {
   const std::vector<const ServiceView*> started = StoppedDependencies(node, project);
   std::vector<std::string> notes;
@@ -65,8 +85,9 @@ std::string DescribeDependencies(const ServiceView& node, const ProjectView& pro
       notes.push_back("start " + service->name + ", which it depends on");
     } else if (!service->compose.empty() &&
                (!service->container || service->container->state != "running")) {
-      notes.push_back("leave " + service->name + " stopped (if the node needs it, first run " +
-                      ShellCommand(service->compose) + " up -d " + ShellWord(service->name) + ")");
+      const std::string start = StartCommand(*service);
+      notes.push_back("leave " + service->name + " stopped (if the node needs it, first " +
+                      (start.empty() ? StartAsUsual(*service) : "run " + start) + ")");
     }
   }
   return Joined(notes, "; ");

@@ -17,6 +17,14 @@ std::vector<const ServiceView*> StoppedDependencies(const ServiceView& node,
 std::vector<const ServiceView*> LostDependencies(const ServiceView& node,
                                                  const ProjectView& project);
 
+// Creates the service's container from its files. Empty if that command is not known, or needs a
+// variable that only the owner's launcher has.
+std::string UpCommand(const ServiceView& service, const std::string& options);
+// Starts the service's container, which keeps its variables. UpCommand if it has none.
+std::string StartCommand(const ServiceView& service);
+// In place of an empty StartCommand: "start app in your usual way, because no file sets SALT".
+std::string StartAsUsual(const ServiceView& service);
+
 // For the plan of a repair; empty if there is nothing to say.
 std::string DescribeDependencies(const ServiceView& node, const ProjectView& project);
 

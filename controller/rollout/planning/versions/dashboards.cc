@@ -7,6 +7,7 @@
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/health/dependencies.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/sharing.h"
@@ -46,7 +47,7 @@ std::optional<Version> OtherVersionInTag(const std::string& image, const Version
 }
 
 std::string UpCommandOf(const ServiceView& service, const std::string& options = "") {
-  return ShellCommand(service.compose) + " up -d --no-deps " + options + ShellWord(service.name);
+  return UpCommand(service, "--no-deps " + options);
 }
 
 // The tags of other images need not be versions of Dashboards.
@@ -90,7 +91,7 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashb
   }
   if (const auto named = ParseVersionTag(view->image);
       named && IsSameMinor(named->version, nodes) && view->image != view->container->image &&
-      !view->compose.empty()) {
+      !UpCommandOf(*view).empty()) {
     mismatch.text.erase(std::min(mismatch.text.find(';'), mismatch.text.size()));
     mismatch.text += "; its Compose file already names " + ParseImage(view->image).tag;
     mismatch.command = UpCommandOf(*view);
@@ -167,7 +168,7 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
     DashboardsFault fault{Place(place), place.service + "@" + place.host + " " + health.what,
                           health.root_cause, "After a fix, run on " + place.host + ":",
                           UpCommandOf(*one.service, "--force-recreate ")};
-    if (one.service->compose.empty()) {
+    if (fault.command.empty()) {
       fault.remedy =
           "After a fix in its Compose file, recreate it with Compose. After another fix, run on " +
           place.host + ":";

@@ -45,6 +45,29 @@ TEST_F(ShellVariablesTest, AnEntryThatIsOneReferenceShowsItsVariable) {
               UnorderedElementsAre(Pair("ONE", "1"), Pair("FOUR", "4")));
 }
 
+TEST_F(ShellVariablesTest, UpNeedsTheOwnVariablesOfAServiceAndAllRequiredOnes) {
+  folder_.Write(".env", "FROM_FILE=f\n");
+  folder_.Write("compose.yaml", R"(
+x-common: &common {user: $OWNER}
+services:
+  app:
+    <<: *common
+    image: app:${TAG}  # $COMMENT
+    command: echo $$ESCAPED ${DEFAULT:-1} $FROM_FILE $PWD
+    environment: [PASSED, A=$RECOVERED]
+  other: {image: "other:${UNRELATED}", hostname: "${REQUIRED:?}"}
+)");
+  ProjectPlace place;
+  place.name = "p";
+  place.working_dir = folder_.path();
+  place.files = {folder_.At("compose.yaml")};
+  place.shell = {{"RECOVERED", "x"}};
+  const auto files = LoadProjectFiles(place, {});
+  ASSERT_TRUE(files.ok()) << files.status();
+  EXPECT_THAT(VariablesOnlyInShell(*files, "app", place.shell),
+              UnorderedElementsAre("OWNER", "TAG", "PASSED", "RECOVERED", "REQUIRED"));
+}
+
 TEST_F(ShellVariablesTest, WhatIsSetElsewhereOrPartOfATextIsLeftAlone) {
   folder_.Write(".env", "FROM_FILE=f\n");
 

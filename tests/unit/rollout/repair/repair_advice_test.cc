@@ -43,6 +43,26 @@ TEST_F(RepairTest, DoesNotCallDataDamagedThatAnOlderImageCouldNotRead) {
               HasSubstr("2.11.0 cannot open data that 2.17.1 has written"));
 }
 
+TEST_F(RepairTest, OtherServicesAreStartedWithoutTheVariablesOfALauncher) {
+  Break({"h1"}, kOld);
+  const auto add = [this](const std::string& name, bool has_container) -> ServiceView& {
+    ServiceView& service = Project(world_, "h1").services.emplace_back();
+    service.name = name;
+    service.compose = {"docker", "compose"};
+    if (has_container) service.container.emplace().name = "p-" + name + "-1";
+    return service;
+  };
+  add("app", true).depends_on = {{"cache", "service_started"}};
+  add("cache", false);
+  add("worker", false).unset_variables = {"SALT"};
+  EXPECT_THAT(
+      AdviceAfterRepair(Nodes(), world_, kOld),
+      ::testing::ElementsAre(
+          Advice{"Drover starts only the nodes. To start cache and app:",
+                 "docker compose up -d --no-deps cache && docker start p-app-1"},
+          Advice{"Afterwards, start worker in your usual way, because no file sets SALT."}));
+}
+
 TEST_F(RepairTest, NamesTheUnknownSettingAndNotTheSuggestedOne) {
   facts_["h1"]->locations = {
       {"cluster.name", "a.yml:1"}, {"cluster.nmae", "a.yml:2"}, {"cluster", "a.yml:3"}};
