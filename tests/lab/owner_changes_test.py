@@ -118,6 +118,22 @@ class LongAccessTest(OwnerCase):
         self.expect(self.type_hint(output, r"rollout watch \S+", *login), ROLLED_BACK, "Rolled back")
         self.assert_cluster(EARLIER)
 
+    def test_one_change_of_security_and_the_tag(self):
+        write_certificates(self.directory / "certs", YEAR)
+        self.use_tls(True)
+        image = images.reference(EARLIER, secured.REPOSITORY)
+        self.start(node("opensearch", image, SINGLE, ENABLED, *secured.NODE_SETTINGS, more=CERTIFICATES))
+        self.seed()
+        self.edit(ENABLED, DISABLED)
+        self.edit(image, SECURED)
+        self.says(("upgrade", ".", "--from-files", "--yes", "--accept-downtime", *self.login), REFUSED, f"with {image} in the Compose file")
+        self.assertNotIn("--from-files", self.says(RESTART, REFUSED, f"back to {image}; apply the change of security", f"--to {NEW}"))
+        self.edit(SECURED, image)
+        self.says(RESTART, 0, "has no security now")
+        self.says(UPGRADE, 0)
+        self.use_tls(False)
+        self.assert_cluster(NEW)
+
     def test_security_cannot_be_rolled(self):
         names = ("opensearch", "second")
         write_certificates(self.directory / "certs", YEAR)

@@ -69,6 +69,7 @@ Problem OtherImage(const CheckInput& in, const Match& match) {
                 ? "Restarting with the current file would upgrade the node"
                 : "The upgrade itself writes the new image";
   remedy += ". To roll out what the file names: " + printed::UpgradeFromFiles(in.spec.name);
+  if (const std::string detour = DetourFromFiles(in, match); !detour.empty()) remedy = detour;
   return ProblemAt(where, "the file says " + service.image + ", the container runs " + runs,
                    remedy);
 }

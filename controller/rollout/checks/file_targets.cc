@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/base/printed_commands.h"
+#include "controller/model/restart_command.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
@@ -70,6 +71,32 @@ Problem LocalImageProblem(const HostView& host, const ProjectView& project,
                          project.working_dir + " on " + host.name);
   }
   return {};
+}
+
+bool ChangesSecurity(const ServiceView& service) {
+  return std::ranges::any_of(service.differences, [](const Difference& one) {
+    return one.name == "DISABLE_SECURITY_PLUGIN" || one.name == "plugins.security.disabled" ||
+           one.name == "plugins.security.ssl.http.enabled";
+  });
+}
+
+std::string DetourFromFiles(const CheckInput& in, const Match& match) {
+  const ServiceView& service = *match.service;
+  if (in.spec.service || match.node == nullptr || !service.container) return "";
+  const auto from = ParseVersion(match.node->version);
+  const auto to = ParseVersion(VersionInTag(in.spec, match, service.image));
+  if (!from || !to || from == to ||
+      (CheckPath(*from, *to, IsSecured(in.spec)).allowed && !ChangesSecurity(service)))
+    return "";
+  std::string steps = "change the image in the file back to " + service.container->image;
+  if (to < from) return steps;
+  if (ChangesSecurity(service))
+    steps += "; apply the change of security: " + RestartCommand(in.spec);
+  if (!in.spec.external_files)
+    return steps + "; then: " + printed::Upgrade(in.spec.name, to->ToString());
+  const auto hops = PlanHops(*from, *to, IsSecured(in.spec));
+  return steps + "; put " + (hops.ok() ? hops->front().to : to->ToString()) +
+         " into the files; then: " + printed::UpgradeFromFiles(in.spec.name);
 }
 
 Problem FileTargetProblem(const CheckInput& in, const Match& match) {

@@ -22,6 +22,10 @@ Problem DenialProblem(const ProjectView& project, const std::string& where);
 // file_targets.cc
 // Why the image that the request or the files name is not the rollout's target.
 Problem FileTargetProblem(const CheckInput& in, const Match& match);
+// Whether the files turn security or TLS on or off, which no upgrade applies.
+bool ChangesSecurity(const ServiceView& service);
+// The steps to the image that the files name, if --from-files would be refused; otherwise empty.
+std::string DetourFromFiles(const CheckInput& in, const Match& match);
 // Why the image that the files name cannot be rolled out on this host.
 Problem LocalImageProblem(const HostView& host, const ProjectView& project,
                           const ServiceView& service);

@@ -4,6 +4,7 @@
 
 #include "controller/model/restart_command.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {
@@ -54,6 +55,13 @@ Finding RunP8(const CheckInput& in) {
   if (path.kind == PathKind::kDowngrade) {
     return Block(path.reason, (in.request.from_files ? "make the files name " : "choose ") +
                                   from->ToString() + " or newer");
+  }
+  for (const Match& match : in.matches) {
+    // The trial start would refuse the first hop.
+    if (!in.request.from_files || match.service == nullptr || !ChangesSecurity(*match.service))
+      continue;
+    if (const std::string detour = DetourFromFiles(in, match); !detour.empty())
+      return Block(path.reason, detour);
   }
   const auto hops = PlanHops(*from, *to, IsSecured(in.spec), {});
   if (in.request.from_files && hops.ok() && hops->size() > 1) {

@@ -3,6 +3,7 @@
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/rollout/checks/config_mounts.h"
+#include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/health/path_advice.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -100,11 +101,13 @@ class DifferenceJudge {
             : "tag the running image again: docker tag " +
                   (container_.image_id.empty() ? "IMAGE-ID" : container_.image_id) + " " +
                   match_.service->image;
+    const std::string detour = DetourFromFiles(in_, match_);
     Add(&found_.harms,
         "a restart would be an upgrade, because " + difference.name +
             " now refers to a different image on its host" + BothSides(difference),
-        keep + " on " + match_.spec->host +
-            "; or roll out the new one: " + printed::UpgradeFromFiles(in_.spec.name));
+        !detour.empty() ? detour
+                        : keep + " on " + match_.spec->host + "; or roll out the new one: " +
+                              printed::UpgradeFromFiles(in_.spec.name));
   }
 
   [[nodiscard]] bool ChangesMajor() const {

@@ -21,6 +21,15 @@ std::string HowToFollowScheme(const ClusterSpec& spec, bool tls) {
          HowToRestartTogether(spec);
 }
 
+std::string HowToChangeImageAgain(const Plan& plan, const PlannedMember& node) {
+  const PlanRequest& request = plan.request;
+  if (request.from_files)
+    return "name " + node.to_image + " there again: " + printed::UpgradeFromFiles(plan.spec.name);
+  if (!plan.ChangesVersion()) return "run: " + RestartCommand(plan.spec, node.to_image);
+  if (!request.final_version.empty()) return "run this upgrade again";
+  return "run: " + printed::Upgrade(plan.spec.name, plan.Target(), request.image);
+}
+
 // Without an agent, a proxy may end TLS. The plans of earlier releases say nothing about it.
 bool ChangesScheme(const Plan& plan, const NodeAccess& before, const NodeAccess& next) {
   return UsesAgents(plan.spec) && next.security != Security::kUnknown &&
@@ -57,8 +66,9 @@ std::optional<StartCheck> JudgeAccessChange(const Plan& plan, const PlannedMembe
   if (plan.ChangesVersion() || (plan.ChangesImages() && !adds)) {
     check.remedy =
         "if the new image is the cause, correct the security settings of the node. If you "
-        "have changed them, apply that first: " +
-        RestartCommand(spec);
+        "have changed them, apply that first, with " +
+        node.from_image + " in the Compose file: " + RestartCommand(spec) + "; then " +
+        HowToChangeImageAgain(plan, node);
   } else if (changes_security && plan.observed_nodes > 1) {
     check.evidence += ", so it could not join the other nodes";
     check.remedy =

@@ -1,3 +1,4 @@
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "tests/unit/rollout/world_builder.h"
@@ -36,6 +37,40 @@ TEST(P8Test, AFullClusterRestartPromisesNoPause) {
   EXPECT_TRUE(promises_pause());
   request.strategy = Strategy::kFull;
   EXPECT_FALSE(promises_pause());
+}
+
+TEST(P8Test, NoRefusalOffersFilesThatCannotBeRolledOut) {
+  const auto remedies = [](const std::string& tag, bool changes_security) {
+    World world = HealthyWorld();
+    for (const char* host : {"h1", "h2", "h3"}) {
+      ServiceView& service = testing::Project(world, host).services[0];
+      service.image = WithTag(testing::kImage, tag);
+      service.differences = {{DifferenceKind::kImage, service.image, "old", "new"}};
+      if (changes_security)
+        service.differences.push_back(
+            {DifferenceKind::kVariable, "DISABLE_SECURITY_PLUGIN", "", "set"});
+    }
+    PlanRequest restart, from_files = UpgradeRequest();
+    restart.kind = Kind::kRestart;
+    from_files.from_files = true;
+    from_files.to_version = tag;
+    return std::vector{RunOne("P23", world, HealthySpec(), restart).remedy,
+                       RunOne("P31", world, HealthySpec(), restart).remedy,
+                       RunOne("P8", world, HealthySpec(), from_files).remedy};
+  };
+  using ::testing::HasSubstr;
+  const std::string back = "back to " + WithTag(testing::kImage, testing::kOld);
+  const std::string restart = "; apply the change of security: drover restart search-prod";
+  EXPECT_THAT(
+      remedies("3.5.0", true),
+      ::testing::Each(HasSubstr(back + restart + "; then: drover upgrade search-prod --to 3.5.0")));
+  for (const size_t check : {0U, 1U}) {
+    EXPECT_THAT(remedies("2.19.4", true)[check], HasSubstr(back + restart));
+    EXPECT_THAT(remedies("3.5.0", false)[check],
+                HasSubstr(back + "; then: drover upgrade search-prod --to 3.5.0"));
+    EXPECT_THAT(remedies("2.19.4", false)[check],
+                HasSubstr("drover upgrade search-prod --from-files"));
+  }
 }
 
 }  // namespace

@@ -19,6 +19,7 @@ class AccessChangeTest : public ::testing::Test {
     plan_.request.kind = Kind::kRestart;
     plan_.observed_nodes = 1;
     plan_.spec.name = "shop";
+    node_.from_image = "os:2.19.4";
     plan_.spec.members = {{"h1", "search", "os", ""}};
     plan_.spec.endpoints = {"agent+http://h1/search/os:9200"};
   }
@@ -62,7 +63,11 @@ TEST_F(AccessChangeTest, ItIsNeitherRolledNorPartOfAnUpgrade) {
   plan_.observed_nodes = 3;
   EXPECT_THAT(Remedy(kOpen, kSecured), HasSubstr("docker compose -p search stop os"));
   plan_.request.kind = Kind::kUpgrade;
-  EXPECT_THAT(Remedy(kOpen, kSecured), HasSubstr("apply that first: drover restart shop"));
+  plan_.request.to_version = "3.5.0";
+  EXPECT_THAT(
+      Remedy(kOpen, kSecured),
+      HasSubstr("with os:2.19.4 in the Compose file: drover restart shop --accept-downtime; "
+                "then run: drover upgrade shop --to 3.5.0"));
   EXPECT_THAT(Remedy(kSecured, kOpen), HasSubstr("if the new image is the cause"));
 }
 
@@ -74,7 +79,11 @@ TEST_F(AccessChangeTest, AChangeOfTheSchemeAloneIsRolledButNoPartOfAnUpgrade) {
   plan_.observed_nodes = 3;
   EXPECT_EQ(Remedy(kSecured, kLoginOnly), "");
   plan_.request.kind = Kind::kUpgrade;
-  EXPECT_THAT(Remedy(kSecured, kLoginOnly), HasSubstr("apply that first: drover restart shop"));
+  plan_.request.to_version = "3.5.0";
+  EXPECT_THAT(
+      Remedy(kSecured, kLoginOnly),
+      HasSubstr("with os:2.19.4 in the Compose file: drover restart shop --accept-downtime; "
+                "then run: drover upgrade shop --to 3.5.0"));
   EXPECT_EQ(Remedy(kSecured, kSecured), "");
 }
 
