@@ -100,7 +100,10 @@ std::string ShowableVariable(const std::string& name, const std::string& entry) 
   static const RE2 heap(R"((?:^|\s)(-Xm[sx]\d+[kKmMgG]?)\b)");
   static const RE2 plain(R"(true|false|\d{1,6}(\.\d+)?(%|[kmgt]?b|ms|[smhd])?)");
   const std::string value = entry.substr(entry.find('=') + 1);
+  static const RE2 of_topology(
+      R"(discovery\.(seed_hosts|type)|node\.(roles|name)|cluster\.(name|initial_\w+_nodes)|(network|http|transport)\.\w*host|path\.(data|repo))");
   if (NamesSecret(name)) return "";
+  if (RE2::FullMatch(name, of_topology)) return ShowableLine(value);
   if (!name.ends_with("JAVA_OPTS"))
     return name.find('.') != std::string::npos && RE2::FullMatch(value, plain) ? value : "";
   std::vector<std::string> sizes;

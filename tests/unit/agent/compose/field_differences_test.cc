@@ -19,6 +19,8 @@ std::string ShownValue(const std::string& variable) {
 
 TEST(FieldDifferencesTest, ShowsOnlyValuesThatCannotBeSecrets) {
   EXPECT_EQ(ShownValue("thread_pool.write.size=8"), "8");
+  EXPECT_EQ(ShownValue("discovery.seed_hosts=os-1,os-2:9300"), "os-1,os-2:9300");
+  EXPECT_EQ(ShownValue("node.roles=data,ingest"), "data,ingest");
   EXPECT_EQ(ShownValue("indices.queries.cache.size=15%"), "15%");
   EXPECT_EQ(ShownValue("OPENSEARCH_JAVA_OPTS=-Xms1g -Xmx1g"), "-Xms1g -Xmx1g");
   EXPECT_EQ(ShownValue("OPENSEARCH_JAVA_OPTS=-Xmx1g -Dkey=hunter2"), "-Xmx1g and other options");
