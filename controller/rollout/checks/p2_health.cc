@@ -109,6 +109,14 @@ Finding RunP2(const CheckInput& in) {
                     : "lower the number of replicas of those indexes, or accept that they stay "
                       "unassigned after the rollout");
   }
+  const std::vector<ShardView>& shards = in.world.cluster.shards;
+  if (const auto failed = std::ranges::find(shards, true, &ShardView::retries_exhausted);
+      failed != shards.end()) {
+    return Block(evidence + "; a replica of " + failed->index + " has used up its retries" +
+                     (failed->explanation.empty() ? "" : ": " + failed->explanation),
+                 std::string("fix the cause, and retry with ") + kRetryAllocation +
+                     ScriptToSend(in.spec, in.world, "retry", {kRetryAllocation}));
+  }
   return Block(evidence + ", " + std::to_string(h.initializing) + " initializing",
                RemedyFor(in.world.cluster),
                h.status == "yellow" ? "" : "a shard with no active copy may have lost its data");

@@ -20,6 +20,18 @@ TEST(P2Test, RedAndYellow) {
   ExpectBlocks(RunOne("P2", world), "yellow");
 }
 
+TEST(P2Test, AReplicaWithoutRetriesIsNamedWithItsCause) {
+  World world = HealthyWorld();
+  world.cluster.health.status = "yellow";
+  world.cluster.health.unassigned = 1;
+  ShardView& copy = world.cluster.shards.emplace_back(testing::CopyOf("logs", false));
+  copy.retries_exhausted = true;
+  copy.explanation = "stop.txt is missing";
+  const CheckResult result = RunOne("P2", world);
+  ExpectBlocks(result, "a replica of logs has used up its retries: stop.txt is missing");
+  EXPECT_THAT(result.remedy, HasSubstr("retry_failed=true"));
+}
+
 // The cluster's own reason is what is said, and nobody has to waive anything.
 TEST(P2Test, YellowForWantOfAPlaceWarns) {
   World world = HealthyWorld();
