@@ -208,6 +208,10 @@ std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& r
 }
 
 std::optional<Advice> AdviceForLastRun(const DiagnosedNode& node) {
+  // A chown would let the node start empty on the mount point of its missing disk.
+  if (!node.facts().has_data && node.facts().unreadable.empty() &&
+      !node.service.path_faults.empty())
+    return std::nullopt;
   const std::optional<Version> ran =
       node.ExitedOnAnotherImage() ? ParseVersion(ParseImage(node.service.container->image).tag)
                                   : node.image_version;

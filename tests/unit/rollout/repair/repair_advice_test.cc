@@ -43,6 +43,16 @@ TEST_F(RepairTest, DoesNotCallDataDamagedThatAnOlderImageCouldNotRead) {
               HasSubstr("2.11.0 cannot open data that 2.17.1 has written"));
 }
 
+TEST_F(RepairTest, AMountPointWithoutItsDiskIsNotGivenToTheNode) {
+  Break({"h1"}, kOld);
+  Service("h1").path_faults = {
+      {PathFault::Kind::kUnwritable, "/data", "/mnt/data", "/mnt/data:/data", 0, 0755, "1000"}};
+  EXPECT_THAT(AdviceForLastRun(Nodes().front()).value_or(Advice()).command, HasSubstr("chown"));
+  facts_["h1"]->has_data = false;
+  EXPECT_FALSE(AdviceForLastRun(Nodes().front()));
+  EXPECT_THAT(DataObstacle(Nodes().front()).value_or(Advice()).text, HasSubstr("disk is mounted"));
+}
+
 TEST_F(RepairTest, OtherServicesAreStartedWithoutTheVariablesOfALauncher) {
   Break({"h1"}, kOld);
   const auto add = [this](const std::string& name, bool has_container) -> ServiceView& {
