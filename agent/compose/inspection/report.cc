@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "agent/compose/containers/container_variable.h"
 #include "agent/compose/containers/dashboards_log.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/host_reporter.h"
@@ -40,6 +41,22 @@ std::set<std::string> ServicesOf(const HostScan& scan, const std::string& projec
   return names;
 }
 
+// The first variable without a default that its health check cannot read. Empty if there is none.
+std::string DescribeLackingVariable(const ContainerDetail& container) {
+  static const RE2 use(R"(\$(?:\{([A-Z]\w*)\}|([A-Z]\w*)))");
+  for (const auto& [field, test] : container.fields) {
+    re2::StringPiece rest(test);
+    for (std::string braced, bare;
+         field.back() == "Test" && RE2::FindAndConsume(&rest, use, &braced, &bare);) {
+      const std::string name = braced + bare;
+      if (name != "HOSTNAME" && name != "HOME" && test.find(name + "=") == std::string::npos &&
+          ContainerVariable(container, name).empty())
+        return "it uses $" + name + ", which the container lacks";
+    }
+  }
+  return "";
+}
+
 void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   to->set_id(detail.id);
   to->set_name(detail.name);
@@ -50,7 +67,10 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   if (detail.health == "unhealthy") {
     std::string output = detail.health_output;
     std::ranges::replace(output, '\n', ' ');
-    to->set_health_output(ValidUtf8(Joined(ShowableMessages(detail, {output}, 2), " ")));
+    std::vector<std::string> parts = ShowableMessages(detail, {output}, 2);
+    if (const std::string lack = DescribeLackingVariable(detail); !lack.empty())
+      parts.push_back(lack);
+    to->set_health_output(ValidUtf8(Joined(parts, "; ")));
   }
   to->set_exit_code(detail.exit_code);
   to->set_restart_count(detail.restart_count);

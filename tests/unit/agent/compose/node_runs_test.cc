@@ -90,6 +90,18 @@ TEST_F(NodeRunsTest, AServingNodeKeepsItsPortsAndItsLogIsReadOnce) {
   EXPECT_EQ(engine_.logs_read, 1);
 }
 
+TEST_F(NodeRunsTest, AFailingHealthCheckNamesTheVariableThatItLacks) {
+  node().health = "unhealthy";
+  node().health_output = "401";
+  const auto output = [this](const std::string& test) {
+    node().fields[{"Config", "Healthcheck", "Test"}] = test;
+    return verbs_->Report().projects(0).services(0).container().health_output();
+  };
+  EXPECT_EQ(output("curl -u admin:${LOGIN} $HOSTNAME"),
+            "401; it uses $LOGIN, which the container lacks");
+  EXPECT_EQ(output("A=1; curl -u admin:$ADMIN_PASSWORD $A ${B:-b}"), "401");
+}
+
 TEST_F(NodeRunsTest, PollsLessOftenWithAge) {
   clock_.now += seconds(300);
   Read();
