@@ -11,7 +11,7 @@ namespace {
 
 // Empty if it should open.
 std::string WhyNeverOpened(const IndexView& index, const std::set<std::string>& red) {
-  if (NeedsAdmin(index.name)) return "the node runs without the security plugin";
+  if (NeedsAdmin(index.name)) return "the temporary node runs without the security plugin";
   if (!index.open) return "it is closed";
   const auto store = index.settings.find("index.store.type");
   if (store != index.settings.end() && store->second == "remote_snapshot")

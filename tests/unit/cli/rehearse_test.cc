@@ -20,7 +20,7 @@ class RehearseTest : public CliTest {
     begun.mutable_place()->set_container("drover-rehearsal-ab12");
     v1::LeftIndex* left = begun.mutable_place()->add_left_alone();
     left->set_name(".opendistro_security");
-    left->set_reason("the node runs without the security plugin");
+    left->set_reason("the temporary node runs without the security plugin");
     v1::RehearseResponse came;
     came.set_text("index logs came up");
     v1::RehearsedIndex* index = came.add_indexes();

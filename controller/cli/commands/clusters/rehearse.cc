@@ -256,8 +256,8 @@ Lines PlanLinesFor(const PlanArgs& args, const v1::Plan& plan, const View& view)
       !reaches_end && (args.from_files || planned.find(to) == std::string::npos))
     image = planned;
   AppendPlanRow(lines, "Rehearse",
-                "to compare your searches first: drover rehearse " + plan.cluster() + " --to " +
-                    to + (image.empty() ? "" : " --image " + ShellWord(image)),
+                "unless you have compared your searches: drover rehearse " + plan.cluster() +
+                    " --to " + to + (image.empty() ? "" : " --image " + ShellWord(image)),
                 Tone::kPlain, view);
   return lines;
 }
