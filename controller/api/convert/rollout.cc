@@ -334,6 +334,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
     out->set_repository_verified_nodes(
         static_cast<uint32_t>(plan.repository.verified_node_ids.size()));
   }
+  if (plan.request.backup_only) out->set_repository(plan.spec.snapshot.repository);
   out->set_snapshot(plan.snapshot);
   if (!plan.snapshot_cost.basis.empty())
     CostToProto(plan.snapshot_cost, out->mutable_snapshot_cost());

@@ -215,7 +215,8 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
   if (plan.undoes().empty()) row("To read", UncheckedChanges(plan));
   if (plan.backup_only())
     row("", "about " + Brief(ToMillis(plan.expected())) +
-                "; only snapshots need none: drover snapshot setup " + plan.cluster());
+                "; only snapshots need none: drover snapshot " +
+                (plan.repository().empty() ? "setup " : "create ") + plan.cluster());
   if (plan.has_min_healthy_time()) row("Watch", WatchInWords(plan));
   for (const std::string& line : plan.no_return()) row("Warning", line, Tone::kWarn);
   if (const Millis expected = ToMillis(plan.expected()); expected >= kLongRollout) {
