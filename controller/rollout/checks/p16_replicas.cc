@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/base/quoting.h"
+#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/shard_copies.h"
@@ -66,7 +67,12 @@ Finding BlockOfGaps(const CheckInput& in, const Gaps& gaps) {
     return "add a replica (PUT " + index + "/_settings {\"index.number_of_replicas\": 1}), or " +
            accept;
   };
-  Finding finding = Block(Evidence(gaps), remedy(gaps, "INDEX"));
+  constexpr size_t kMostInRequest = 20;
+  std::vector<std::string> bare;
+  for (const std::string& name : gaps.bare) {
+    if (bare.size() < kMostInRequest) bare.push_back(UrlWord(name));
+  }
+  Finding finding = Block(Evidence(gaps), remedy(gaps, Joined(bare, ",")));
   // No index can have a replica then, so a waiver covers those to come too.
   if (HasOneDataNode(in.world.cluster) && (in.stop == nullptr || in.stop->away.empty()))
     return finding;

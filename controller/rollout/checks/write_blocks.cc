@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/words.h"
+#include "controller/rollout/checks/calls.h"
 
 namespace drover::rollout {
 
@@ -22,9 +23,10 @@ Problem WriteBlocks(const ClusterObservation& cluster) {
   if (blocks.empty()) return {};
   std::string what = "writes are refused because of " + ListInWords(blocks);
   if (indexes.empty() && std::ranges::count(blocks, "cluster.blocks.create_index") == 0) {
-    return {what,
-            "OpenSearch does not set this by itself; to accept writes again, set it to null with "
-            "PUT _cluster/settings"};
+    const bool is_transient = IsTrue(cluster.transient_settings, blocks.front());
+    return {what, "OpenSearch does not set this by itself; to accept writes again: " +
+                      PutClusterSettings(is_transient ? "transient" : "persistent",
+                                         {{blocks.front(), std::nullopt}})};
   }
   const auto fullest = std::ranges::max_element(cluster.nodes, {}, [](const NodeView& node) {
     return node.HoldsData() ? node.disk_used_percent.value_or(0) : 0;

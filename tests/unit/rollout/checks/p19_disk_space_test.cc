@@ -95,7 +95,8 @@ TEST(P19Test, ADiskThatTheClusterDoesNotLookAt) {
 TEST(P19Test, ABlockThatWasSetByHandGetsNoAdviceAboutDisks) {
   World world = HealthyWorld();
   world.cluster.persistent_settings["cluster.blocks.read_only"] = "true";
-  EXPECT_NE(RunOne("P19", world).remedy.find("set it to null"), std::string::npos);
+  EXPECT_NE(RunOne("P19", world).remedy.find(R"({"cluster.blocks.read_only": null})"),
+            std::string::npos);
   EXPECT_EQ(RunOne("P19", world).remedy.find("delete indexes"), std::string::npos);
   world.cluster.persistent_settings["cluster.blocks.create_index"] = "true";
   EXPECT_NE(RunOne("P19", world).remedy.find("free disk space"), std::string::npos);
