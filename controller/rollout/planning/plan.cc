@@ -221,9 +221,9 @@ Status AddHops(const World& world, Plan* plan) {
   for (HopNeed& need : plan->hops.front().needs) {
     if (need.kind != HopNeedKind::kNoReturn) continue;
     plan->pauses_while_free = true;
-    need.text += request.accept_no_return
-                     ? ". Accepted: the rollout does not pause before it"
-                     : ". The rollout pauses before it; continue with " + printed::Approve("ID");
+    need.text += request.accept_no_return ? ". Accepted: the rollout does not pause before it"
+                                          : ". The rollout pauses before it; continue with " +
+                                                printed::Approve(request.cluster);
   }
   return OkStatus();
 }

@@ -45,9 +45,9 @@ Status CheckUndoable(const Rollout& undone) {
                               printed::RollbackOf(undone.plan->undo->rollout));
   }
   if (undone.plan->undo && undone.phase == Phase::kRolledBack) {
-    return FailedPrecondition(
-        "rollout " + id + " is a rollback and has undone rollout " + undone.plan->undo->rollout +
-        "; to upgrade again: " + printed::Upgrade(undone.plan->spec.name) + " --to VERSION");
+    return FailedPrecondition("rollout " + id + " is a rollback and has undone rollout " +
+                              undone.plan->undo->rollout + "; to upgrade again: " +
+                              printed::Upgrade(undone.plan->spec.name, undone.plan->from_version));
   }
   if (undone.plan->undo) {
     return FailedPrecondition(
