@@ -95,7 +95,7 @@ Status Read(const std::string& text, const std::string& file_name,
   }
   if (status.code() != StatusCode::kInvalidArgument) return status;
   const std::string cause = FindInvisible(text, file_name);
-  return cause.empty() ? status : InvalidArgument(Message(status) + "\n" + cause);
+  return cause.empty() ? status : InvalidArgument(cause + "\n" + Message(status));
 }
 
 std::optional<YAML::Mark> SecondDocument(const std::string& text) {

@@ -83,7 +83,8 @@ TEST_P(YamlFilesTest, RejectsCrOnlyLineEndings) {
 }
 
 TEST_P(YamlFilesTest, LocatesATabInIndentation) {
-  EXPECT_THAT(Error(Key() + ":\n\ta: b"), HasSubstr("f.yaml:2:1: found a tab"));
+  EXPECT_THAT(Error(Key() + ":\n\ta: b"),
+              ::testing::ContainsRegex("^[^ ]*f.yaml:2:1: found a tab"));
 }
 
 TEST_P(YamlFilesTest, LocatesUnicodeSpaces) {
