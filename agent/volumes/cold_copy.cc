@@ -272,6 +272,16 @@ StatusOr<ColdCopies::Copy> ColdCopies::MakeTemporary(const VolumePlace& place,
                 write_once);
 }
 
+std::string ColdCopies::TemporaryName(const std::string& project,
+                                      const std::string& service) const {
+  std::string last;
+  for (const std::string& name : FoldersIn(PathOf({project, service, ""}))) {
+    if (IsVolumeName(name) && Read({project, service, name}).value_or(Copy()).temporary)
+      last = std::max(last, name);
+  }
+  return last;
+}
+
 Status ColdCopies::Release(const VolumePlace& place) {
   if (const StatusOr<Copy> copy = Read(place); copy.ok() && !copy->temporary) {
     return FailedPrecondition(copy->path +

@@ -75,6 +75,8 @@ class ColdCopies {
   // would copy more than 1 GiB. `source` may be empty.
   StatusOr<Copy> MakeTemporary(const VolumePlace& place, const std::string& source,
                                const CopyOptions& options, const WriteOnceFiles& write_once);
+  // The name of the service's whole temporary copy, the last of several; empty if it has none.
+  std::string TemporaryName(const std::string& project, const std::string& service) const;
   // Removes a temporary copy, if it is there. FAILED_PRECONDITION for any other.
   Status Release(const VolumePlace& place);
 

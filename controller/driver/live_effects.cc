@@ -75,6 +75,7 @@ rollout::ContainerSeen SeenAfresh(const StatusOr<rollout::ProjectView>& project,
     seen.connected = project->error.empty() || found->container;
     seen.container = found->container;
     seen.file_image = found->image;
+    seen.return_backup = found->return_backup;
     seen.outdated = rollout::IsContainerOutdated(*found);
   }
   if (seen.connected) return seen;

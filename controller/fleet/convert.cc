@@ -251,6 +251,7 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
                    backup.on_data_disk()};
   }
   if (service.has_restore_obstacle()) view.restore_obstacle = service.restore_obstacle();
+  view.return_backup = service.return_backup();
   if (service.has_node()) view.node = ToNodeFacts(service.node());
   if (service.has_container()) view.container = ToView(service.container(), clock_offset);
   view.environment.insert(service.environment().begin(), service.environment().end());

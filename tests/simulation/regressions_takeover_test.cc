@@ -156,5 +156,23 @@ TEST(Regression, AFileThatTheOtherControllerHasSetBackIsEditedAgain) {
     NodeOutOfMemory host=2)");
 }
 
+TEST(Regression, ARestoredControllerReturnsANodeWithTheBackupOnItsHost) {
+  ExpectNoViolation(
+      R"(seed=77700030970 members=5 max_unavailable=2 companions=1 unreplicated_index allocation_was_set creates_indexes clients watches
+    ControllerDiesAfterAction count=94
+    HostReboots host=2 at=34880 lasts=33967
+    NodeEndsAtBoot at=4756
+    ElectionMoves at=9547
+    RestoredBackup at=54658)");
+}
+
+TEST(Regression, ARestoredControllerPutsBackTheContainerThatItsHostHasSaved) {
+  ExpectNoViolation(
+      R"(seed=77700038214 managers=2 companions=1 allocation_was_set restart via_agents homeless_replica external_files same_version
+    RecoveryStuck at=9243 lasts=23621
+    NodeEndsAtBoot host=2 at=9626
+    RestoredBackup at=720)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

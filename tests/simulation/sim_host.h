@@ -165,6 +165,7 @@ class SimHost {
   // Why its previous container cannot serve again, once another one has run.
   bool IsReturnUnsafe() const;
   bool IsReturnImpossible() const;
+  std::string return_backup() const { return has_return_backup_ ? return_backup_ : ""; }
   bool has_return_backup() const { return has_return_backup_; }
 
   bool answers_clients() const { return !unreachable_; }

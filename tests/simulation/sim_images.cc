@@ -114,6 +114,7 @@ rollout::ProjectView SimHost::Project() const {
   service.name = service_;
   service.image = file_image_;
   service.container = Container();
+  service.return_backup = return_backup();
   service.environment = {{"node.name", node_}};
   if (told_how_to_begin_) {
     service.environment["cluster.initial_cluster_manager_nodes"] = "os-1,os-2,os-3";

@@ -338,7 +338,10 @@ struct SimReach::Performer {
     const bool of_companion = read.service == kCompanionService && at.companion() != nullptr;
     if (seen.connected)
       seen.container = of_companion ? at.companion()->Container() : at.Container();
-    if (seen.connected && read.fresh && !of_companion) seen.file_image = at.file_image();
+    if (seen.connected && read.fresh && !of_companion) {
+      seen.file_image = at.file_image();
+      seen.return_backup = at.return_backup();
+    }
     self.around_.schedule.After(Millis(5),
                                 [&self = self, life = life, seen] { self.Answer(life, seen); });
   }

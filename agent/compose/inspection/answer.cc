@@ -192,6 +192,7 @@ void ProjectInspector::AddServiceFacts(const v1::InspectProject& query, const Ho
   AddEnvironment(query, resolved ? &config->second->services.at(service->name()) : nullptr,
                  container, service);
   service->set_containers(scan.CountOf(query.project(), service->name()));
+  service->set_return_backup(parts_.return_backup(query.project(), service->name()));
   if (!resolved) return;
   const ReadWay* way = WayOf(view.ways, service->name());
   const ResolvedService& next = config->second->services.at(service->name());

@@ -34,6 +34,8 @@ class ProjectInspector {
     std::function<void(const v1::InspectProject&, const ContainerDetail&,
                        const std::string& data_path, v1::Service*)>
         preview_volumes;
+    std::function<std::string(const std::string& project, const std::string& service)>
+        return_backup;
   };
 
   explicit ProjectInspector(Parts parts) : parts_(std::move(parts)) {}

@@ -3,10 +3,17 @@
 #include <utility>
 
 namespace drover::rollout {
+namespace {
+
+std::string ReturnBackupPrefix(const RolloutId& rollout) {
+  return "drover-" + rollout.str() + "-return-";
+}
+
+}  // namespace
 
 const std::string& ReturnBackup::Requested(const RolloutId& rollout, Time now) {
   if (state_ != State::kRequested)
-    name_ = "drover-" + rollout.str() + "-return-" + std::to_string(ToUnixMillis(now));
+    name_ = ReturnBackupPrefix(rollout) + std::to_string(ToUnixMillis(now));
   state_ = State::kRequested;
   return name_;
 }
@@ -14,6 +21,13 @@ const std::string& ReturnBackup::Requested(const RolloutId& rollout, Time now) {
 void ReturnBackup::Taken() {
   state_ = State::kTaken;
   error_.clear();
+}
+
+void ReturnBackup::Found(const RolloutId& rollout, const std::string& name) {
+  // The names sort by time, and an earlier one is from an earlier stop.
+  if (!name.starts_with(ReturnBackupPrefix(rollout)) || name <= name_) return;
+  name_ = name;
+  Taken();
 }
 
 void ReturnBackup::Failed(std::string error, bool skipped) {

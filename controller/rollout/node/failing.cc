@@ -136,6 +136,7 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
     return Settle(e, i, NotInspected(seen) + assumption);
   }
   if (!e.IsCompanion(i)) DecideWhetherItRan(e, i, seen.container);
+  m.return_backup.Found(e.r().id, seen.return_backup);
   // What RESTORING starts again. A container of a restart that was made and does not serve would
   // only do the same once more: it waits for the operator's fix.
   const bool restarted = !e.plan().ChangesImages() && m.node.renewed();

@@ -104,7 +104,9 @@ TEST_F(VolumeVerbs, ACopyLeavesOutWhatWasSetAside) {
 
 TEST_F(VolumeVerbs, OnlyTemporaryBackupsAreReplacedAndReleased) {
   const std::string copies = folder_.At("state/copies/lab/os1/");
+  EXPECT_EQ(Preview("drover-1").return_backup(), "");
   ASSERT_EQ(BackUp("first", v1::COPY_PURPOSE_RETURN).error().message(), "");
+  EXPECT_EQ(Preview("drover-1").return_backup(), "first");
   EXPECT_TRUE(fs::exists(copies + "first/data/nodes/0/segment"));
   v1::StartOperation restore = RestoreVolumeOrder();
   restore.mutable_verb()->mutable_restore_volume()->set_name("first");
