@@ -401,7 +401,7 @@ struct LiveEffects::Performer {
               read.with_health ? api.NodesWithPlugins() : api.Nodes();
           rollout::NodesSeen seen{id, {}, ErrorOf(nodes.status())};
           if (!nodes.ok() || is_new || read.with_health) seen.endpoints = api.Identify();
-          if (read.with_health) seen.reports = self.observer_.LastReports(plan->spec);
+          seen.reports = self.observer_.LastReports(plan->spec);
           if (nodes.ok()) seen.nodes = std::move(*nodes);
           return seen;
         },

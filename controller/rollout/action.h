@@ -162,7 +162,7 @@ struct AwaitHealth {  // → HealthSeen
   bool operator==(const AwaitHealth&) const = default;
 };
 struct ReadNodes {           // → NodesSeen
-  bool with_health = false;  // also their plugins, every endpoint, and the reports of their hosts
+  bool with_health = false;  // also their plugins, and every endpoint
   bool operator==(const ReadNodes&) const = default;
 };
 // The container as its agent last reported it; `fresh`: as the agent sees it when it is asked,

@@ -92,7 +92,7 @@ struct NodesSeen {
   std::string error;
   // Who answers at each endpoint: after an error, and while the UUID of the cluster is unknown.
   std::vector<EndpointView> endpoints = {};
-  ContainerReports reports = {};  // for ReadNodes::with_health
+  ContainerReports reports = {};
 };
 struct ContainerSeen {
   ActionId id;

@@ -1,4 +1,6 @@
 // Runs that once failed with a second controller, or with one that was restored from a backup.
+#include <gmock/gmock.h>
+
 #include "tests/simulation/regression.h"
 
 namespace drover::simulation {
@@ -172,6 +174,18 @@ TEST(Regression, ARestoredControllerPutsBackTheContainerThatItsHostHasSaved) {
     RecoveryStuck at=9243 lasts=23621
     NodeEndsAtBoot host=2 at=9626
     RestoredBackup at=720)");
+}
+
+TEST(Regression, ARestoredControllerBlamesTheStoppedClusterManager) {
+  const StatusOr<Scenario> scenario = ParseScenario(
+      R"(seed=93600000537 members=5 max_unavailable=2 managers=1 companions=1 allocation_was_set
+    NodeEndsAtBoot at=25300
+    RestoredBackup at=25181)");
+  ASSERT_TRUE(scenario.ok()) << scenario.status();
+  const std::vector<std::string> history = Simulate(*scenario, /*with_history=*/true).history;
+  EXPECT_THAT(history, testing::Contains(testing::HasSubstr(
+                           "cannot join, because no cluster manager can be elected: os-1 ")));
+  EXPECT_THAT(history, testing::Each(testing::Not(testing::HasSubstr("did not join within"))));
 }
 
 }  // namespace

@@ -315,14 +315,14 @@ struct SimReach::Performer {
   void operator()(const rollout::ReadNodes& read) {
     Send(
         [&self = self, id = id, read]() -> EventBody {
-          if (!read.with_health) return rollout::NodesSeen{id, self.around_.cluster.Nodes(), ""};
+          if (!read.with_health)
+            return rollout::NodesSeen{id, self.around_.cluster.Nodes(), "", {}, self.Reports()};
           const rollout::World world = self.Observe(false);
           return rollout::NodesSeen{id, world.cluster.nodes, "", world.cluster.endpoints,
                                     world.reports};
         },
-        [&self = self, id = id, read](const std::string& error) -> EventBody {
-          return rollout::NodesSeen{
-              id, {}, error, {}, read.with_health ? self.Reports() : rollout::ContainerReports()};
+        [&self = self, id = id](const std::string& error) -> EventBody {
+          return rollout::NodesSeen{id, {}, error, {}, self.Reports()};
         });
   }
   void operator()(const rollout::ReadContainer& read) {

@@ -39,6 +39,25 @@ bool AreOthersStarting(const Engine& e) {
          });
 }
 
+// Empty unless so many of the other cluster managers are down that no node can join.
+std::string DescribeLostQuorum(const Engine& e, int i, const NodesSeen& seen) {
+  if (e.plan().StopsAll()) return "";
+  size_t managers = 0;
+  std::vector<std::string> down;
+  for (const auto* nodes : {&e.plan().members, &e.plan().others}) {
+    for (const PlannedMember& node : *nodes) {
+      if (!IsManager(node) || e.r().WasRemoved(node)) continue;
+      ++managers;
+      const auto report = seen.reports.find(Place({node.host, node.project, node.service, ""}));
+      if (&node == &e.planned(i) || report == seen.reports.end()) continue;
+      const health::NodeHealth health = HealthOf(report->second, e.now());
+      if (health.needs_start) down.push_back(node.name + " " + health.what);
+    }
+  }
+  return 2 * down.size() > managers ? "no cluster manager can be elected: " + ListInWords(down)
+                                    : "";
+}
+
 // Clients must not write to it.
 void OnOtherData(Engine& e, int i, const std::string& what, const std::string& evidence) {
   FailMember(e, i,
@@ -83,6 +102,8 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
   error = is_cut_off || (!e.member(i).booting && e.now() - e.ProgressSince(i) > kUsualBoot)
               ? seen.error
               : "";
+  const std::string lost_quorum = node == nullptr ? DescribeLostQuorum(e, i, seen) : "";
+  if (!lost_quorum.empty()) error = lost_quorum;
   // There may have been no trial.
   if (is_refused && planned.baseline.access.security == Security::kOff)
     e.member(i).new_security = Security::kOn;
@@ -92,6 +113,8 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
                          "GET " + other->url + "/: cluster UUID " + other->cluster_uuid);
     }
     if (e.Expired(i, e.rules().join_timeout)) {
+      if (!lost_quorum.empty())
+        return FailMember(e, i, "cannot join, because " + lost_quorum, seen.error);
       const std::string& mark = e.member(i).progress_mark;
       return FailNode(
           e, i,
