@@ -27,6 +27,10 @@ bool PlansDowntime(const rollout::Plan& plan) {
   return plan.HasDowntime() || (plan.OfService() && !plan.request.drain);
 }
 
+bool AwaitsAgent(const attention::Cluster& cluster) {
+  return !cluster.lost_hosts.empty() && !cluster.rollouts.front().has_ended_at();
+}
+
 void DropServicesThatRun(fleet::FleetAdmin& fleet, pb::Rollout* rollout) {
   const auto runs = [&fleet](const pb::StackProblem& problem) {
     if (!problem.has_service()) return false;
@@ -242,8 +246,9 @@ Status AttentionMonitor::ReadChanges() {
   loaded_ = false;  // if a read fails, the next call reads everything
   DROVER_RETURN_IF_ERROR(ReadClusters());
   for (auto& [name, cluster] : state_.clusters) {
-    // A wait can get a new deadline without an event.
-    if (changes.clusters.contains(name) || attention::HasRunningRollout(cluster))
+    // Without an event, a wait can get a new deadline, and a rollout can hear from a lost agent.
+    if (changes.clusters.contains(name) || attention::HasRunningRollout(cluster) ||
+        AwaitsAgent(cluster))
       DROVER_RETURN_IF_ERROR(ReadRollouts(name, &cluster));
   }
   for (const auto& [id, campaign] : state_.campaigns) {
