@@ -46,6 +46,11 @@ void ClaimRollingValues(Engine& e) {
 
 void NoteLostAnswer(Engine& e) { e.r().settle_until = e.now() + kPutLands; }
 
+void NoteFailedCleanup(Engine& e, const Action& call) {
+  // A late start of the snapshot policies undoes nothing.
+  if (!std::holds_alternative<StartPolicies>(call)) NoteLostAnswer(e);
+}
+
 void OwePoliciesOfLostAnswer(Engine& e) {
   const bool stops = e.r().phase == Phase::kSnapshotting || e.r().phase == Phase::kRolling;
   if (stops && e.r().attempts > 0) e.r().cleanup.StopsPolicies();

@@ -339,7 +339,7 @@ void AdvanceFinishing(Engine& e) {
 
 void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& error) {
   if (!error.empty()) {
-    if (!std::holds_alternative<StartPolicies>(action)) NoteLostAnswer(e);
+    NoteFailedCleanup(e, action);
     return OnSilence(e, error, {WaitKind::kRefusedRequest});
   }
   e.r().progress_at.reset();

@@ -297,8 +297,7 @@ void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ende
     e.r().attempts = 0;
     return OnSnapshotDeleted(e);
   }
-  // A late start of the snapshot policies undoes nothing.
-  if (!error.empty() && !std::holds_alternative<StartPolicies>(action)) NoteLostAnswer(e);
+  if (!error.empty()) NoteFailedCleanup(e, action);
   // One that was under way when the rollout left: its error is no reason to wait.
   if (std::holds_alternative<StopPolicies>(action)) return;
   if (std::holds_alternative<AddVotingExclusion>(action)) return;
