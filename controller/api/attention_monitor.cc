@@ -199,7 +199,7 @@ void AttentionMonitor::Advise(attention::Cluster* cluster) {
   rollout::ClusterCondition condition = rollout::ReportedCondition(
       spec, driver::ReportedWorld(*parts_.agents, spec, "").hosts, parts_.clock->Now());
   if (const auto& sample = cluster->sample) {
-    condition.is_cut_off = attention::IsCutOff(*sample);
+    condition.is_cut_off = sample->needs_credentials;
     condition.is_search_down = sample->health.empty();
     condition.has_node_starting = attention::HasNodeStarting(*sample);
     condition.newest_of_mixed_versions = attention::NewestOfMixedVersions(*sample);

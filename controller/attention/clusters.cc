@@ -90,7 +90,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
               Result* result) {
   pb::Severity severity = pb::SEVERITY_CRITICAL;
   text.reason = DescribeNodes(cluster, sample);
-  if (IsCutOff(sample)) {
+  if (sample.needs_credentials) {
     text.summary += sample.access_fault == pb::ACCESS_FAULT_LOGIN ? " refuses Drover's login"
                     : sample.access_fault == pb::ACCESS_FAULT_LOCAL_FILE
                         ? " cannot be checked, because the controller cannot read a file"
@@ -116,7 +116,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     severity = pb::SEVERITY_WARNING;
   }
   if (!cluster.spec.service) {
-    text.command = IsCutOff(sample) ? "" : printed::Diagnose(cluster.spec.name);
+    text.command = sample.needs_credentials ? "" : printed::Diagnose(cluster.spec.name);
     text.next_steps = cluster.next_steps;
   }
   if (sample.fault == pb::ATTENTION_KIND_CLUSTER_NODE_MISSING &&
@@ -271,12 +271,6 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
 
 }  // namespace
 
-bool IsCutOff(const Sample& sample) {
-  return sample.access_fault == pb::ACCESS_FAULT_LOGIN ||
-         sample.access_fault == pb::ACCESS_FAULT_LOCAL_FILE ||
-         sample.access_fault == pb::ACCESS_FAULT_CLIENT_CERTIFICATE;
-}
-
 std::string NewestOfMixedVersions(const Sample& sample) {
   std::istringstream versions(sample.version);  // "2.19.1, 2.19.4"
   std::string newest;
@@ -300,6 +294,7 @@ Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
   next.health = seen.health();
   next.version = seen.version();
   next.access_fault = seen.access_fault();
+  next.needs_credentials = seen.needs_credentials();
   next.error = next.access_fault == pb::ACCESS_FAULT_CLIENT_CERTIFICATE ? seen.problem_cause()
                                                                         : seen.problem();
   next.nodes = {seen.nodes().begin(), seen.nodes().end()};

@@ -29,8 +29,6 @@ std::string SortKey(const pb::AttentionItem& item);
 Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now);
 bool HealthCheckIsDue(const Cluster& cluster, Millis interval, Time now);
 
-// By the cluster's refusal of Drover's credentials, or by an unreadable file.
-bool IsCutOff(const Sample& sample);
 bool HasNodeStarting(const Sample& sample);
 // Empty unless the nodes run several versions.
 std::string NewestOfMixedVersions(const Sample& sample);

@@ -31,6 +31,7 @@ void SetProblem(const Status& status, Look* look) {
   look->set_problem(Message(status));
   look->set_problem_cause(rollout::CauseOf(status));
   look->set_access_fault(FaultToProto(rollout::FaultOf(status)));
+  if (IsCutOff(rollout::FaultOf(status))) look->set_needs_credentials(true);
 }
 
 rollout::World ReportedWorld(const Parts& parts, const rollout::ClusterSpec& spec,

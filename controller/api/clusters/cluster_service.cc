@@ -68,6 +68,7 @@ void Merge(const jobs::Look& look, pb::Cluster* out) {
   out->set_problem(look.problem());
   out->set_problem_cause(look.problem_cause());
   out->set_access_fault(look.access_fault());
+  if (look.needs_credentials()) out->set_needs_credentials(true);
 }
 
 rollout::PlanRequest PlanRequestOf(const pb::CheckClusterRequest& request, const Caller& caller) {

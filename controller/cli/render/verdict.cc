@@ -15,9 +15,7 @@ Tone ToneOfVerdict(const std::string& verdict) {
 
 Lines RenderLostAccess(const v1::Cluster& cluster, int indent, const View& view) {
   Lines out;
-  if (view.in_fleet && (cluster.access_fault() == v1::ACCESS_FAULT_LOGIN ||
-                        cluster.access_fault() == v1::ACCESS_FAULT_LOCAL_FILE ||
-                        cluster.access_fault() == v1::ACCESS_FAULT_CLIENT_CERTIFICATE))
+  if (view.in_fleet && cluster.needs_credentials())
     AppendWrapped(out, "To renew Drover's access: " + printed::UpdateCluster(cluster.name()),
                   indent, Tone::kWarn, view);
   return out;
