@@ -146,7 +146,9 @@ class RolloutWatch {
       return false;
     const std::optional<v1::Cluster> cluster = FetchClusterNow(session_, rollout_.cluster());
     const std::string state = cluster ? cluster->verdict().state() : "";
-    return state == "down" || state == "unknown";
+    if (state == "down") next_step_ = "To start its nodes: " + printed::Repair(rollout_.cluster());
+    if (state == "unknown") next_step_ = "For the next step: drover status " + rollout_.cluster();
+    return !next_step_.empty();
   }
 
   // It ends with the repair that follows the move.
@@ -164,14 +166,10 @@ class RolloutWatch {
     }
     const v1::Cluster* cluster = cluster_ ? &*cluster_ : nullptr;
     const View view = session_.ErrView();
-    const bool awaits_cluster = rollout_.state() == v1::ROLLOUT_STATE_RESTORING;
-    if (awaits_cluster) {
-      const bool is_down = cluster != nullptr && cluster->verdict().state() == "down";
-      session_.Say("The cleanup continues when the cluster answers again. " +
-                       (is_down ? "To start its nodes: " + printed::Repair(rollout_.cluster())
-                                : "For the next step: drover status " + rollout_.cluster()),
+    const bool awaits_cluster = !next_step_.empty();
+    if (awaits_cluster)
+      session_.Say("The cleanup continues when the cluster answers again. " + next_step_,
                    Tone::kWarn);
-    }
     // The command ends with a repair that fails, so the owner needs its next steps.
     if (awaits_cluster || (options_.is_preliminary && !(rollout_.repair() && has_stopped_))) {
       rollout_.clear_actions();
@@ -203,6 +201,7 @@ class RolloutWatch {
   bool login_is_refused_ = false;
   bool has_named_lost_access_ = false;
   std::optional<v1::Cluster> cluster_;  // as it was then
+  std::string next_step_;  // if the watch has ended because the cleanup waits for the cluster
   StepLog steps_;
   WaitLog waits_;
   WatchOutput output_;
