@@ -28,13 +28,7 @@ drover_test(drover_simulation_test simulation TIMEOUT 1800
     hosts_test.cc late_stop_test.cc owner_test.cc promises_test.cc regressions_takeover_test.cc regressions_test.cc
     simulation_test.cc standbys_test.cc
   DEPENDS drover_simulation)
-# Sanitized builds are not optimized, and simulate many times slower.
-set(seeds_per_case 1000)
-if(DROVER_SANITIZER)
-  set(seeds_per_case 40)
-endif()
-target_compile_definitions(drover_simulation_test PRIVATE DROVER_SEEDS_PER_CASE=${seeds_per_case}
-  DROVER_SAMPLE_STEP=${sample_step})
+target_compile_definitions(drover_simulation_test PRIVATE DROVER_SAMPLE_STEP=${sample_step})
 
 # Each break of mutations.json still fits the code that it breaks.
 add_test(NAME mutations_fit COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/mutate --check)

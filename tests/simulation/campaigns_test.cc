@@ -11,7 +11,7 @@
 namespace drover::simulation {
 namespace {
 
-constexpr uint64_t kSeedsPerCase = DROVER_SEEDS_PER_CASE;
+constexpr uint64_t kSeedsPerCase = 1000 / DROVER_SAMPLE_STEP;
 
 class CampaignSeeds : public testing::TestWithParam<uint64_t> {
  protected:

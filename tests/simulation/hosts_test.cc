@@ -93,7 +93,7 @@ TEST_F(HostMaintenance, ARebootSurvivesACrashAtEveryCommit) {
 
 TEST_F(HostMaintenance, SeedsKeepThePromisesAndComeToAnEnd) {
   int drained = 0, actions = 0;
-  for (uint64_t seed = 1; seed <= DROVER_SEEDS_PER_CASE / 4 && !HasFailure(); ++seed) {
+  for (uint64_t seed = 1; seed <= 250 / DROVER_SAMPLE_STEP && !HasFailure(); ++seed) {
     const HostOutcome outcome = Passes(MakeHostScenario(seed));
     drained += outcome.drained;
     actions += outcome.actions;

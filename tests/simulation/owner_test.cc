@@ -7,7 +7,7 @@ namespace drover::simulation {
 namespace {
 
 TEST(OwnerTest, EveryLossIsAnnouncedAndEveryRolloutEnds) {
-  for (uint64_t seed = 1; seed <= DROVER_SEEDS_PER_CASE; ++seed) {
+  for (uint64_t seed = 1; seed <= 1000 / DROVER_SAMPLE_STEP; ++seed) {
     const Scenario scenario = MakeOwnerScenario(seed);
     ASSERT_EQ(Simulate(scenario).violation, "") << Report(scenario);
   }

@@ -10,7 +10,7 @@
 namespace drover::simulation {
 namespace {
 
-constexpr uint64_t kSeedsPerCase = DROVER_SEEDS_PER_CASE;
+constexpr uint64_t kSeedsPerCase = 1000 / DROVER_SAMPLE_STEP;
 
 class Seeds : public testing::TestWithParam<uint64_t> {};
 

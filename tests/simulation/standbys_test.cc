@@ -18,7 +18,7 @@ using ::testing::HasSubstr;
 using LeaseKind = LeaseFault::Kind;
 using LeaseTrigger = LeaseFault::Trigger;
 
-constexpr uint64_t kStandbySeeds = DROVER_SEEDS_PER_CASE;
+constexpr uint64_t kStandbySeeds = 1000 / DROVER_SAMPLE_STEP;
 
 Scenario WithStandbys(uint64_t seed) {
   Scenario scenario = MakeScenario(seed);
