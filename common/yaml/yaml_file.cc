@@ -64,6 +64,35 @@ std::string FindInvisible(std::string_view text, const std::string& file_name) {
   return "";
 }
 
+struct Starts : YAML::EventHandler {
+  using Text = const std::string&;
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnScalar(const YAML::Mark& mark, Text, YAML::anchor_t, Text) override { last_scalar = mark; }
+  void OnSequenceStart(const YAML::Mark&, Text, YAML::anchor_t,
+                       YAML::EmitterStyle::value) override {}
+  void OnSequenceEnd() override {}
+  void OnMapStart(const YAML::Mark&, Text, YAML::anchor_t, YAML::EmitterStyle::value) override {}
+  void OnMapEnd() override {}
+  void OnDocumentStart(const YAML::Mark& mark) override { last = mark; }
+  std::optional<YAML::Mark> last;
+  YAML::Mark last_scalar;
+};
+
+// yaml-cpp takes the rest of the file for the value, unless the last line has no line break.
+std::optional<YAML::Mark> UnclosedQuote(const std::string& text) {
+  std::istringstream stream(text + "\n");
+  Starts starts;
+  try {
+    YAML::Parser(stream).HandleNextDocument(starts);
+    YAML::Load(text + "\n#");
+  } catch (const YAML::Exception& error) {
+    if (error.msg == YAML::ErrorMsg::EOF_IN_SCALAR) return starts.last_scalar;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Status Read(const std::string& text, const std::string& file_name,
@@ -94,25 +123,13 @@ Status Read(const std::string& text, const std::string& file_name,
                              "this value has the wrong type: " + error.msg);
   }
   if (status.code() != StatusCode::kInvalidArgument) return status;
+  if (const auto quote = UnclosedQuote(text))
+    return InvalidArgument(Position(file_name, *quote) + "this quote is not closed");
   const std::string cause = FindInvisible(text, file_name);
   return cause.empty() ? status : InvalidArgument(cause + "\n" + Message(status));
 }
 
 std::optional<YAML::Mark> SecondDocument(const std::string& text) {
-  struct Starts : YAML::EventHandler {
-    using Text = const std::string&;
-    void OnDocumentEnd() override {}
-    void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
-    void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
-    void OnScalar(const YAML::Mark&, Text, YAML::anchor_t, Text) override {}
-    void OnSequenceStart(const YAML::Mark&, Text, YAML::anchor_t,
-                         YAML::EmitterStyle::value) override {}
-    void OnSequenceEnd() override {}
-    void OnMapStart(const YAML::Mark&, Text, YAML::anchor_t, YAML::EmitterStyle::value) override {}
-    void OnMapEnd() override {}
-    void OnDocumentStart(const YAML::Mark& mark) override { last = mark; }
-    std::optional<YAML::Mark> last;
-  };
   std::istringstream stream(text);
   YAML::Parser parser(stream);
   Starts starts;

@@ -108,6 +108,13 @@ TEST_P(YamlFilesTest, NamesNestingThatIsTooDeep) {
               HasSubstr("the YAML is nested too deeply"));
 }
 
+TEST_P(YamlFilesTest, NamesAnUnclosedQuoteAtItsBeginning) {
+  for (const char* rest : {"\"2.19\nsecret: b\n", "'2.19\nsecret: b\n", "\"2.19\nsecret: b"}) {
+    EXPECT_THAT(Error(std::string("# comment\nunknown: ") + rest),
+                ::testing::EndsWith("f.yaml:2:10: this quote is not closed"));
+  }
+}
+
 TEST_P(YamlFilesTest, ReportsASecondDocument) {
   for (const char* second : {"a: b\n", "a: [\n"}) {
     testing::internal::CaptureStderr();
