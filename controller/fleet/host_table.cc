@@ -60,7 +60,9 @@ StatusOr<std::vector<std::shared_ptr<Session>>> HostTable::Reload(Time now) {
   std::set<HostId> kept;
   const std::lock_guard lock(mutex_);
   for (const store::HostRecord& record : records) {
+    const bool is_new = !hosts_.contains(record.id);
     PutRecordLocked(record);
+    if (is_new) hosts_.at(record.id).status.view.awaited_until = now + rollout::kReconnectGrace;
     kept.insert(record.id);
   }
   for (auto it = hosts_.begin(); it != hosts_.end();) {
@@ -158,6 +160,7 @@ StatusOr<std::shared_ptr<Session>> HostTable::Attach(
   apply(entry.status.view);
   entry.status.view.connected = true;
   entry.status.view.connected_since = now;
+  entry.status.view.awaited_until = {};
   entry.status.view.last_seen = now;
   entry.status.address = session->address();
   return std::exchange(entry.session, session);

@@ -33,6 +33,7 @@ void ToProto(const fleet::HostStatus& status, pb::Host* out, bool brief) {
   out->set_connected(host.connected);
   if (host.last_seen) ToProto(*host.last_seen, out->mutable_last_seen());
   if (host.connected_since) ToProto(*host.connected_since, out->mutable_connected_since());
+  if (host.awaited_until != Time{}) ToProto(host.awaited_until, out->mutable_awaited_until());
   out->set_cordoned(host.cordoned);
   out->set_agent_version(host.agent_version);
   for (const std::string& name : host.capabilities) out->add_capabilities(name);

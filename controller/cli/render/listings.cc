@@ -23,9 +23,10 @@ void AppendField(Lines& out, const std::string& key, const std::string& value) {
   out.push_back(Line(PadRight(key, 12), Tone::kDim).Add(Sanitize(value)));
 }
 
-Line HostState(const v1::Host& host) {
+Line HostState(const v1::Host& host, Time now) {
   if (host.revoked()) return Line("revoked", Tone::kBad);
   Line line = host.connected() ? Line("connected", Tone::kGood) : Line("lost", Tone::kBad);
+  if (now < ToTime(host.awaited_until())) line = Line("awaited", Tone::kDim);
   if (host.has_protocol_mismatch()) line.Add(", needs update", Tone::kWarn);
   if (host.cordoned()) line.Add(", cordoned", Tone::kWarn);
   if (host.has_drain()) line.Add(", ").Add(DrainBadge(host.drain()));
@@ -120,7 +121,7 @@ Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, con
     if (!host.engine_error().empty()) {
       AppendWrapped(notes, Sanitize(host.name() + ": " + host.engine_error()), 0, Tone::kBad, view);
     }
-    table.Add({Line(Sanitize(host.name()), Tone::kBold), HostState(host),
+    table.Add({Line(Sanitize(host.name()), Tone::kBold), HostState(host, view.now),
                Line(host.connected() ? "now" : Ago(host.last_seen(), view.now)),
                Line(Sanitize(host.agent_version())),
                host.engine_error().empty() ? Line(Sanitize(host.engine_version()))
@@ -140,7 +141,7 @@ Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, con
 
 Lines RenderHost(const v1::Host& host, const View& view) {
   Line head("host " + Sanitize(host.name()), Tone::kBold);
-  head.Add("  ").Add(HostState(host));
+  head.Add("  ").Add(HostState(host, view.now));
   Lines out{head};
   AppendField(out, "id", host.id());
   if (host.has_drain()) AppendField(out, "drain", DescribeDrain(host.drain(), view));

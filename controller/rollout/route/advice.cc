@@ -40,7 +40,8 @@ ClusterCondition ReportedCondition(const ClusterSpec& spec, const std::vector<Ho
   ClusterCondition condition;
   for (const MemberSpec& member : spec.members) {
     const auto host = std::ranges::find(hosts, member.host, &HostView::name);
-    if (host != hosts.end() && host->connected) continue;
+    if (host != hosts.end() && (host->connected || (host->known && now < host->awaited_until)))
+      continue;
     return {.lost_host = member.host, .is_enrolled = host != hosts.end() && host->known};
   }
   ContainerReports reports;

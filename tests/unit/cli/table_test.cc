@@ -70,5 +70,15 @@ TEST(TableTest, HostsShowTheirDrainsAndRevokedOnesOnlyOnRequest) {
               ::testing::HasSubstr("old-host"));
 }
 
+TEST(TableTest, AHostIsLostOnlyOnceItsAgentHasHadTimeToReconnect) {
+  v1::ListHostsResponse list;
+  list.add_hosts()->mutable_awaited_until()->set_seconds(60);
+  View view;
+  view.now = FromUnixMillis(59'000);
+  EXPECT_THAT(Print(RenderHosts(list.hosts(), view), view), ::testing::HasSubstr("awaited"));
+  view.now = FromUnixMillis(60'000);
+  EXPECT_THAT(Print(RenderHosts(list.hosts(), view), view), ::testing::HasSubstr("lost"));
+}
+
 }  // namespace
 }  // namespace drover::cli

@@ -5,6 +5,7 @@
 #include "common/crypto/crypto.h"
 #include "common/rpc/limits.h"
 #include "controller/fleet/convert.h"
+#include "controller/fleet/host_table.h"
 #include "controller/fleet/identity.h"
 #include "tests/unit/fleet/fleet_fixture.h"
 
@@ -233,6 +234,15 @@ TEST_F(StreamTest, LostHostKeepsItsLastReportAndItsTimeIsStored) {
   // Stored after h1's time, which was given to the same thread before.
   EnrollHost("h2");
   EXPECT_EQ(store_.ListHosts()->at(0).last_seen, *hosts.at(0).last_seen);
+}
+
+TEST_F(StreamTest, AStartingControllerAwaitsItsAgents) {
+  EnrollHost("h1");
+  HostTable table(store_);
+  const Time start = clock_.Now();
+  ASSERT_TRUE(table.Reload(start).ok());
+  ASSERT_TRUE(table.Reload(start + Millis(5'000)).ok());
+  EXPECT_EQ(table.Get("h1")->view.awaited_until, start + rollout::kReconnectGrace);
 }
 
 TEST_F(StreamTest, ReportReplacesTheViewAndMeasuresTheClock) {
