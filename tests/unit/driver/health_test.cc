@@ -137,6 +137,19 @@ TEST(RedClusterTest, TheVerdictNamesTheIndex) {
               HasSubstr("the index orders is unavailable"));
 }
 
+TEST(RedClusterTest, AnIndexThatRecoversIsNotCalledUnavailable) {
+  World world = ListeningWorld();
+  world.cluster.health.status = "red";
+  world.cluster.shards.resize(2);
+  for (ShardView& copy : world.cluster.shards) copy.primary = true;
+  world.cluster.shards[0].state = ShardState::kInitializing;
+  world.cluster.shards[1].state = ShardState::kUnassigned;
+  world.cluster.shards[1].allocation_status = "throttled";
+  EXPECT_THAT(JudgeCluster(HealthySpec(), world).text, HasSubstr("indexes are still recovering"));
+  world.cluster.shards[1].allocation_status = "no_valid_shard_copy";
+  EXPECT_THAT(JudgeCluster(HealthySpec(), world).text, HasSubstr("is unavailable"));
+}
+
 TEST_P(WayToFailTest, EveryPlaceAgrees) {
   const WayToFail& way = GetParam();
   World world = ListeningWorld();

@@ -82,9 +82,17 @@ std::string DescribeExposure(const ClusterHealth& health) {
 
 std::string DescribeUnavailableIndexes(const ClusterObservation& cluster) {
   std::set<std::string> names;
+  bool recovers = false;
   for (const ShardView& copy : cluster.shards) {
-    if (copy.primary && copy.state == ShardState::kUnassigned) names.insert(copy.index);
+    if (!copy.primary) continue;
+    if (copy.state == ShardState::kInitializing || copy.allocation_status == "throttled" ||
+        copy.allocation_status == "fetching_shard_data") {
+      recovers = true;
+    } else if (copy.state == ShardState::kUnassigned) {
+      names.insert(copy.index);
+    }
   }
+  if (names.empty() && recovers) return "some indexes are still recovering";
   if (names.empty()) return "some indexes are unavailable";
   if (names.size() == 1) return "the index " + *names.begin() + " is unavailable";
   return std::to_string(names.size()) + " indexes are unavailable, such as " + *names.rbegin();
