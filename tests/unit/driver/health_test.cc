@@ -150,6 +150,16 @@ TEST(RedClusterTest, AnIndexThatRecoversIsNotCalledUnavailable) {
   EXPECT_THAT(JudgeCluster(HealthySpec(), world).text, HasSubstr("is unavailable"));
 }
 
+TEST(SilentClusterTest, CountsTheNodesWithoutADockerEngine) {
+  World world = ListeningWorld();
+  world.cluster = {};
+  world.cluster_error = "503";
+  world.cluster_fault = AccessFault::kNoManager;
+  world.hosts[0].engine_error = world.hosts[1].engine_error = "cannot connect";
+  EXPECT_EQ(JudgeCluster(HealthySpec(), world).text,
+            "has no cluster manager; the Docker Engine of 2 nodes is down");
+}
+
 TEST_P(WayToFailTest, EveryPlaceAgrees) {
   const WayToFail& way = GetParam();
   World world = ListeningWorld();

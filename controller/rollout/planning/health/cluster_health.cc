@@ -64,6 +64,14 @@ void JudgeSilentCluster(const std::vector<Match>& matches, const World& world, C
     if (down > 0)
       out->text += "; " + std::to_string(down) + " of " + std::to_string(all) + " nodes " +
                    (down == 1 ? "is" : "are") + " down";
+    // With live-restore, their containers may still run.
+    const auto without_engine = std::ranges::count_if(matches, [&world](const Match& match) {
+      const HostView* host = world.Host(match.spec->host);
+      return host != nullptr && host->connected && !host->engine_error.empty();
+    });
+    if (without_engine > 0)
+      out->text += "; the Docker Engine of " + std::to_string(without_engine) +
+                   (without_engine == 1 ? " node" : " nodes") + " is down";
   }
 }
 
