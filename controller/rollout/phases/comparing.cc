@@ -19,6 +19,7 @@ namespace drover::rollout {
 namespace {
 
 constexpr size_t kMostObjects = 100;
+constexpr Millis kPublishTimeout{30'000};  // the default of cluster.publish.timeout
 
 bool ReplacedAllData(const Rollout& rollout) {
   return rollout.plan->undo && rollout.plan->StopsAll() && NewImageRan(rollout);
@@ -32,8 +33,11 @@ void AppendAll(const std::vector<std::string>& more, std::vector<std::string>* a
 bool WasDeleted(const Rollout& rollout, const World& world, const Inventory& before,
                 const std::string& index) {
   const auto deleted = world.contents.deleted_indices.find(index);
-  return deleted != world.contents.deleted_indices.end() && deleted->second >= before.at &&
-         (!ReplacedAllData(rollout) || rollout.plan->undo->tier == 2);
+  if (deleted == world.contents.deleted_indices.end()) return false;
+  // A tombstone has the time before its publication, during which the nodes still list the index.
+  const bool is_gone = std::ranges::count(world.cluster.indices, index, &IndexView::name) == 0;
+  const Time since = is_gone ? before.at - kPublishTimeout : before.at;
+  return deleted->second >= since && (!ReplacedAllData(rollout) || rollout.plan->undo->tier == 2);
 }
 
 std::string WhoDeletes(const World& world) {

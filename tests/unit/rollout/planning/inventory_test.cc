@@ -84,6 +84,16 @@ TEST(InventoryTest, AnIndexThatAClientDeletedIsNotMissing) {
                                   Not(HasSubstr("missing")), Not(HasSubstr("revert"))));
 }
 
+TEST(InventoryTest, ATombstoneMayBeJustOlderThanTheListOfIndexes) {
+  for (const auto& [age, line] : {std::pair(Millis(1'000), "deleted by clients: index archive"),
+                                  std::pair(Millis(60'000), "missing: index archive")}) {
+    Harness h = InUse();
+    h.world.cluster.indices.pop_back();
+    h.world.contents.deleted_indices["archive"] = h.rollout().inventory->at - age;
+    EXPECT_THAT(OutcomeOf(h), HasSubstr(line));
+  }
+}
+
 TEST(InventoryTest, ARestoreDoesNotMissAnIndexThatWasDeletedBeforeTheSnapshot) {
   Harness upgrade = InUse();
   upgrade.world.cluster.indices.pop_back();
