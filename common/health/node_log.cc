@@ -122,6 +122,10 @@ bool IsFromNode(const LogLine& line) {
 
 bool IsStartedLine(const LogLine& line) { return IsFromNode(line) && line.text == "started"; }
 
+bool IsStoppingLine(const LogLine& line) {
+  return IsFromNode(line) && line.text.starts_with("stopping");
+}
+
 // The handler writes both to the log and to stderr.
 bool MayBeFromHandler(const LogLine& line) {
   return (line.level == LogLevel::kNone && !line.is_quoted) ||
@@ -371,10 +375,19 @@ bool LogsStart(const std::vector<std::string>& log) {
 
 bool LogsShutdown(const std::vector<std::string>& log) {
   const LogLines lines = ParseLog(log);
-  const auto is_stopping = [](const LogLine& line) {
-    return IsFromNode(line) && line.text.starts_with("stopping");
+  return AfterLast(lines, IsStoppingLine) > AfterLast(lines, IsStartedLine);
+}
+
+std::vector<std::string> WithoutShutdown(std::vector<std::string> log) {
+  const LogLines lines = ParseLog(log);
+  const size_t stop = AfterLast(lines, IsStoppingLine);
+  const auto begins_run = [](const LogLine& line) {
+    return IsFromNode(line) && line.text.starts_with("version[");
   };
-  return AfterLast(lines, is_stopping) > AfterLast(lines, IsStartedLine);
+  if (stop > std::max({AfterLast(lines, begins_run), AfterLast(lines, IsStartedLine)}) &&
+      !LogsFailure(log))
+    log.resize(lines[stop - 1].index);
+  return log;
 }
 
 bool AwaitsElection(const std::vector<std::string>& log) {

@@ -30,6 +30,8 @@ bool LogsFailure(const std::vector<std::string>& log);
 // at the level INFO.
 bool LogsStart(const std::vector<std::string>& log);
 bool LogsShutdown(const std::vector<std::string>& log);
+// Without the node's shutdown on request, if the log ends with that.
+std::vector<std::string> WithoutShutdown(std::vector<std::string> log);
 // Whether the node has warned that it lacks votes, and has neither seen an election nor been
 // restarted since.
 bool AwaitsElection(const std::vector<std::string>& log);

@@ -113,7 +113,7 @@ void AdvanceFailed(Engine& e, int i) {
 void OnFailedLog(Engine& e, int i, const LogSeen& seen) {
   MemberState& m = e.member(i);
   if (!m.failure) return;
-  m.failure->log_lines = health::ShortenLog(seen.lines, kLogLinesKept);
+  m.failure->log_lines = health::ShortenLog(health::WithoutShutdown(seen.lines), kLogLinesKept);
   // The agent reports no cause if it could not read the log in time.
   const bool is_node = !e.IsCompanion(i) && !e.plan().OfService();
   if (is_node && m.failure->root_cause.empty() && LogExplains(*m.failure, seen.lines))

@@ -38,6 +38,18 @@ TEST(NodeLogTest, TheCauseIsWhatEndedTheMainThread) {
   EXPECT_EQ(RootCause(FailedStart()), kTypo);
 }
 
+TEST(NodeLogTest, AShutdownOnRequestExplainsNothing) {
+  const Log waiting = {Info("started"),
+                       Line("WARN ", "o.o.d.PeerFinder", "failed to resolve host")};
+  Log log = waiting;
+  for (const char* text : {"stopping ...", "stopped", "closing ...", "closed"})
+    log.push_back(Info(text));
+  EXPECT_EQ(WithoutShutdown(log), waiting);
+  log.push_back(Info("version[2.19.4], pid[1]"));
+  EXPECT_EQ(WithoutShutdown(log), log);
+  EXPECT_EQ(WithoutShutdown(FailedStart()), FailedStart());
+}
+
 TEST(NodeLogTest, ReadsJson) {
   const std::string start = R"({"type": "server", "level": )";
   Log log = {start + R"("WARN", "component": "o.o.d", "message": "failed to resolve", )",
