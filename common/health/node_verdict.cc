@@ -8,14 +8,22 @@
 namespace drover::health {
 namespace {
 
-// An older version says that in several ways, one of them with a list of all its codecs.
 std::string PlainCause(const std::string& logged) {
+  // An older version says that in several ways, one of them with a list of all its codecs.
   for (const char* words :
        {"cannot downgrade a node", "Could not load codec", "IndexFormatTooNewException"}) {
     const size_t at = logged.find(words);
     if (at == std::string::npos) continue;
     const size_t end = std::min(logged.find(". ", at), logged.find(" | ", at));
     return "its data seems newer than its image: " + logged.substr(at, end - at);
+  }
+  constexpr std::string_view kUnreadable = "Unable to read ";  // from the Security plugin
+  if (const size_t at = logged.find(kUnreadable); at != std::string::npos) {
+    const size_t begin = at + kUnreadable.size(), end = logged.find(". Please make sure", at);
+    if (end != std::string::npos) {
+      return "it cannot read " + logged.substr(begin, end - begin) +
+             "; check that it is mounted, and that the container's user may read it";
+    }
   }
   return logged;
 }

@@ -127,6 +127,18 @@ TEST(RootCauseTest, NewerDataIsNamedInPlaceOfTheException) {
             "its data seems newer than its image: cannot downgrade a node from [3] to [2]");
 }
 
+TEST(RootCauseTest, AnUnreadableKeyIsNamedInPlaceOfTheException) {
+  const health::ContainerFacts container{
+      .state = "exited",
+      .exit_code = 1,
+      .run = {.root_cause =
+                  "IllegalStateException: failed to load plugin class [SecurityPlugin] | "
+                  "OpenSearchException[Unable to read the file /config/key.pem. Please make sure "
+                  "this files exists and is readable regarding to permissions]"}};
+  EXPECT_THAT(health::JudgeNode({.container = container}).root_cause,
+              ::testing::StartsWith("it cannot read the file /config/key.pem; check that"));
+}
+
 TEST(RedClusterTest, TheVerdictNamesTheIndex) {
   World world = ListeningWorld();
   world.cluster.health.status = "red";
