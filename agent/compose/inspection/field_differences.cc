@@ -73,6 +73,14 @@ ContainerFields Comparable(ContainerFields fields, const std::string& id) {
     return std::ranges::any_of(kExceptions,
                                [&](const char* pattern) { return FieldMatches(pattern, name); });
   });
+  // One key of the Compose file sets all these.
+  std::string health_check;
+  std::erase_if(fields, [&health_check](const auto& field) {
+    if (!FieldMatches("Config.Healthcheck.*", field.first)) return false;
+    health_check += drover::Joined(field.first, ".") + "=" + field.second + "\n";
+    return true;
+  });
+  if (!health_check.empty()) fields[{"healthcheck"}] = health_check;
   return fields;
 }
 

@@ -28,5 +28,15 @@ TEST(FieldDifferencesTest, ShowsOnlyValuesThatCannotBeSecrets) {
     EXPECT_EQ(ShownValue(secret), "set") << secret;
 }
 
+TEST(FieldDifferencesTest, AHealthCheckIsOneDifference) {
+  ContainerPreview next;
+  next.fields = FieldsOf(nlohmann::json::parse(R"({"Config": {"Healthcheck":
+      {"Test": ["CMD", "curl", "-u", "admin:hunter2"], "Interval": 5000000000, "Retries": 3}}})"));
+  const std::vector<v1::Difference> differences = FieldDifferences({}, next);
+  ASSERT_EQ(differences.size(), 1U);
+  EXPECT_EQ(differences.front().name(), "healthcheck");
+  EXPECT_EQ(differences.front().next(), "set");
+}
+
 }  // namespace
 }  // namespace drover::agent
