@@ -1,9 +1,11 @@
 #include <algorithm>
+#include <array>
 #include <sstream>
 #include <vector>
 
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
+#include "common/health/node_verdict.h"
 #include "controller/attention/rules.h"
 #include "controller/model/local_host.h"
 #include "controller/model/version.h"
@@ -30,7 +32,16 @@ pb::AttentionKind FaultOf(const Cluster& cluster, const Sample& sample) {
                          : pb::ATTENTION_KIND_UNSPECIFIED;
 }
 
+// No election or slow answer explains that.
+bool HasExited(const AilingNode& node) {
+  using enum health::Cause;
+  return node.health.verdict() == Name(health::State::kFailed) &&
+         std::ranges::any_of(std::array{kExited, kHangs, kRestartLoop, kCrashed, kOutOfMemory},
+                             [&node](auto cause) { return node.health.cause() == Name(cause); });
+}
+
 bool IsConfirmed(const Sample& sample) {
+  if (!sample.during_rollout && std::ranges::any_of(sample.ailing, HasExited)) return true;
   return sample.at - sample.since >= (sample.during_rollout ? kConfirmInRollout : kConfirmAfter);
 }
 

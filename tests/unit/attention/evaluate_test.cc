@@ -396,12 +396,12 @@ TEST_F(AttentionTest, TheItemOfAMissingNodeGivesItsVerdict) {
       kThirdNode +
       "health {verdict: 'failed' cause: 'exited' text: 'has exited: x' root_cause: 'x'}}");
   logs_.sample = NextSample(logs_, seen, state_.now);
-  ASSERT_EQ(Kinds(), "cluster_node_missing?");
+  ASSERT_EQ(Kinds(), "cluster_node_missing");
   EXPECT_EQ(First().reason(),
             "logs is up\nn3 has exited: x\nIf it is gone for good: drover host add --cluster logs");
   EXPECT_EQ(First().command(), "drover repair logs --plan");
   for (const char* command : {"on", "back"}) logs_.next_steps.Add()->set_command(command);
-  ASSERT_EQ(Kinds(), "cluster_node_missing?");
+  ASSERT_EQ(Kinds(), "cluster_node_missing");
   EXPECT_EQ(First().command(), "on");
   EXPECT_EQ(First().next_steps_size(), 2);
 }
@@ -429,6 +429,16 @@ TEST_F(AttentionTest, ADismissedProblemOfARolloutHidesNoFaultOfDashboards) {
   ASSERT_EQ(Kinds(), "rollout_problem");
   DismissFirst();
   EXPECT_EQ(Kinds(), "cluster_dashboards_unhealthy");
+}
+
+TEST_F(AttentionTest, ANodeThatHasExitedNeedsNoSecondCheck) {
+  for (const std::string cause : {"not_joined", "exited"}) {
+    const auto seen = Proto<pb::Cluster>(
+        "health: 'yellow' nodes: ['n1', 'n2'] members {health {verdict: 'failed' cause: '" + cause +
+        "'}}");
+    logs_.sample = NextSample(logs_, seen, state_.now);
+    EXPECT_EQ(Kinds(), cause == "exited" ? "cluster_node_missing" : "cluster_node_missing?");
+  }
 }
 
 }  // namespace
