@@ -40,7 +40,7 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   known.dashboards_faults = rollout::FindDashboardsFaults(cluster.spec, world);
   if (!seen.version().empty())
     known.dashboards = rollout::FindDashboardsMismatches(cluster.spec, world);
-  if (known.documents == 0 || seen.health().empty()) return;
+  if (known.filled_at.empty() || seen.health().empty()) return;
   lock.unlock();
   const auto api = parts_.cluster_api(cluster.spec);
   const std::optional<bool> is_empty = api.ok() ? (*api)->IsEmpty() : std::nullopt;

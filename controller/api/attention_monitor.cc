@@ -31,6 +31,17 @@ bool AwaitsAgent(const attention::Cluster& cluster) {
   return !cluster.lost_hosts.empty() && !cluster.rollouts.front().has_ended_at();
 }
 
+// Nothing is known while a rollout is open, or after one that has replaced the data without a
+// count.
+std::string LastWithDocuments(const rollout::UpgradeHistory& history) {
+  for (const rollout::Rollout& one : history.rollouts()) {
+    if (!HasEnded(one.phase)) break;
+    if (one.summary.documents) return *one.summary.documents > 0 ? one.id.str() : "";
+    if (one.plan->undo) break;
+  }
+  return "";
+}
+
 void DropServicesThatRun(fleet::FleetAdmin& fleet, pb::Rollout* rollout) {
   const auto runs = [&fleet](const pb::StackProblem& problem) {
     if (!problem.has_service()) return false;
@@ -145,8 +156,6 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
         std::ranges::any_of(rollouts.front().cleanup.settings(), [](const auto& setting) {
           return setting.changed && rollout::IsWriteHoldSetting(setting.name);
         });
-    cluster->documents =
-        HasEnded(rollouts.front().phase) ? rollouts.front().summary.documents.value_or(0) : 0;
     if (cluster->rollouts.empty() || cluster->rollouts.front().id() != rollouts.front().id.str())
       cluster->is_empty = false;
     cluster->downtime_planned = PlansDowntime(plan);
@@ -175,6 +184,7 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
   DROVER_ASSIGN_OR_RETURN(
       const rollout::UpgradeHistory history,
       is_at_rest ? driver::LoadHistory(*parts_.rollouts, name) : rollout::UpgradeHistory(rollouts));
+  cluster->filled_at = LastWithDocuments(history);
   cluster->tried_versions.clear();
   for (const rollout::Rollout& one : history.rollouts()) {
     if (one.plan->ChangesVersion()) cluster->tried_versions.insert(one.plan->Target());

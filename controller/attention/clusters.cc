@@ -175,9 +175,9 @@ void AddWriteBlocks(const Cluster& cluster, const Sample& sample, Result* result
 }
 
 void AddEmptied(const State& state, const Cluster& cluster, Result* result) {
-  if (!cluster.is_empty || cluster.documents == 0 || cluster.rollouts.empty()) return;
+  if (!cluster.is_empty || cluster.filled_at.empty()) return;
   const std::string& name = cluster.spec.name;
-  const std::string& id = cluster.rollouts.front().id();
+  const std::string& id = cluster.filled_at;
   const ItemText text{
       "rollout " + id + " indexes", name + " has none of your indexes",
       "it had documents at the end of rollout " + id +

@@ -67,7 +67,6 @@ struct Cluster {
   std::map<std::string, std::string>
       lost_hosts;         // → what its running rollout advises; may be empty
   std::string filled_at;  // the last rollout that has counted the documents, if it has found any
-  uint64_t documents = 0;
   bool is_empty = false;  // at a later health check
   // Not while a rollback or a revert runs.
   std::optional<rollout::UnfinishedRestore> unfinished_restore;
