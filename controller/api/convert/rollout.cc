@@ -439,6 +439,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   out->set_refusal(ToProto(rollout.refused));
   for (const auto& change : rollout.changes) out->add_changes(change);
   if (plan.undo) out->set_undoes(plan.undo->rollout);
+  if (plan.undo) out->set_tier(static_cast<uint32_t>(plan.undo->tier));
   if (plan.undo) out->set_reverts(plan.undo->reverts);
 }
 

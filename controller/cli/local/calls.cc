@@ -54,6 +54,7 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
   }
   for (const v1::Rollout& one : rollouts.rollouts()) {
     work.push_back({one.id(), one.cluster(), one.kind(), one.to_version()});
+    work.back().sequence = one.sequence();
     work.back().is_repair = one.repair();
     work.back().is_backup = one.backup_only();
     work.back().is_restore = one.restores_backup();

@@ -53,6 +53,7 @@ struct OpenWork {
   std::optional<uint64_t> paused_at = {};  // the last event of a rollout that is paused
   bool paused_by_failure = false;          // and by nothing else
   bool is_backup = false, is_restore = false;
+  uint64_t sequence = 0;  // the last event of a rollout
 };
 
 // Campaigns come first.

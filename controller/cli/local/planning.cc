@@ -125,6 +125,7 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args, bool is_on_ro
   }
   WatchOptions options;
   options.id = open->id;
+  options.attached_at = open->sequence;
   // Scripts get every event.
   if (session.is_table()) options.since = open->paused_at.value_or(0);
   return open->is_campaign ? FollowCampaign(session, options).value_or(Exit::kError)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "common/base/printed_commands.h"
 #include "controller/cli/commands/clusters/cluster_now.h"
@@ -29,7 +30,12 @@ class RolloutWatch {
         stream_(session, [this](grpc::ClientContext* context) { return Open(context); }) {
     if (!is_short_) return;
     output_.DescribeEvents([this](const v1::Event& event) {
-      Lines lines = steps_.Describe(event, rollout_, session_.OutView());
+      Append(unsaid_, steps_.Describe(event, rollout_, session_.OutView()));
+      // Of the time before this command, only the notes on the present step still hold.
+      const bool begins_step = event.kind() == "member.step" || event.kind() == "rollout.state";
+      if (begins_step && event.sequence() <= options_.attached_at) unsaid_.clear();
+      if (event.sequence() < options_.attached_at) return Lines();
+      Lines lines = std::exchange(unsaid_, {});
       if (event.kind() == "cluster.error") Append(lines, DescribeLostAccess());
       waits_.Remember(lines);
       return lines;
@@ -203,6 +209,7 @@ class RolloutWatch {
   std::optional<v1::Cluster> cluster_;  // as it was then
   std::string next_step_;  // if the watch has ended because the cleanup waits for the cluster
   StepLog steps_;
+  Lines unsaid_;
   WaitLog waits_;
   WatchOutput output_;
   Following<v1::WatchRolloutResponse> stream_;

@@ -15,7 +15,8 @@ struct WatchOptions {
   std::string id;
   // Events up to this one have been seen.
   uint64_t since = 0;
-  // The short progress reads the events up to this one for their times, but has no lines for them.
+  // The short progress reads the events up to this one for their times, and omits their finished
+  // steps.
   uint64_t attached_at = 0;
   // Goes on while the rollout is paused instead of ending with exit code 5.
   bool through_pauses = false;

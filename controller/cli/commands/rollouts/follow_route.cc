@@ -194,8 +194,10 @@ class RouteFollower {
   }
 
   Exit Follow(uint64_t since) {
-    const WatchOptions options{
-        .id = route_.rollout().id(), .since = since, .is_preliminary = route_.is_preliminary()};
+    const WatchOptions options{.id = route_.rollout().id(),
+                               .since = since,
+                               .attached_at = route_.rollout().sequence(),
+                               .is_preliminary = route_.is_preliminary()};
     if (args_.detach && !options.is_preliminary) {
       const Exit exit = session_.Show(route_.rollout(), {});
       session_.Say("follow it with: drover rollout watch " + options.id);

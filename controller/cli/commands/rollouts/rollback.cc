@@ -73,6 +73,16 @@ StatusOr<bool> StoreAdminCertificateOf(Session& session, const std::string& clus
   return true;
 }
 
+bool IsRunning(Session& session, const v1::FindRouteRequest& rollback, uint32_t tier) {
+  v1::FindRouteResponse route;
+  return session
+             .Call(session.connection().rollouts(), &v1::RolloutService::Stub::FindRoute, rollback,
+                   route, kPlanTimeout)
+             .ok() &&
+         route.step() == v1::ROUTE_STEP_ATTACH && !route.is_preliminary() &&
+         route.rollout().tier() == tier;
+}
+
 Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   const std::string cluster = local::ClusterNamed(session.local(), given.id);
   if (const grpc::Status found = FindCluster(session, cluster); !found.ok())
@@ -90,12 +100,13 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   }
   args.id.clear();
   args.cluster = cluster;
-  // With a tier, the owner has chosen the step.
-  if (given.tier > 0) return RollBack(session, args);
   RoutedCommand command;
   command.request.mutable_goal()->set_cluster(cluster);
   command.request.mutable_goal()->set_kind(v1::ROLLOUT_KIND_ROLLBACK);
   if (args.discard_writes) command.request.set_discard_writes(true);
+  // With a tier, the owner has chosen the step.
+  if (given.tier > 0 && !IsRunning(session, command.request, given.tier))
+    return RollBack(session, args);
   command.plan = [&](const v1::FindRouteResponse* route, bool /*is_first*/) {
     const bool ends = route != nullptr && route->needs_continue();
     args.ends = ends ? route->rollout().id() : "";
