@@ -28,7 +28,10 @@ bool WasStopped(const v1::Rollout& rollout) {
 }
 
 std::string DrainProgress(const v1::Rollout& rollout, Time now) {
-  if (rollout.state() != v1::ROLLOUT_STATE_ROLLING) return StateWord(rollout.state());
+  // The command's last line says how it has ended.
+  if (rollout.has_ended_at() || rollout.state() == v1::ROLLOUT_STATE_PAUSED) return "";
+  if (rollout.state() != v1::ROLLOUT_STATE_ROLLING)
+    return rollout.has_wait() ? "waiting for " + rollout.wait().reason() : "";
   std::vector<std::string> parts;
   for (const v1::MemberProgress& member : rollout.members()) {
     parts.push_back(MemberName(member.member()) + " " + StepWord(member.state()));
@@ -40,9 +43,10 @@ std::string DrainProgress(const v1::Rollout& rollout, Time now) {
 }
 
 Exit ReportCause(Session& session, const v1::Rollout& rollout) {
-  session.Say(Sanitize(rollout.cluster() + ": rollout " + rollout.id() + " is " +
-                       StateWord(rollout.state()) + ": " + rollout.reason()),
-              Tone::kBad);
+  session.Say(
+      Sanitize(rollout.cluster() + ": rollout " + rollout.id() +
+               (rollout.has_ended_at() ? " has ended: " : " is paused: ") + rollout.reason()),
+      Tone::kBad);
   session.Say("details: drover rollout show " + Sanitize(rollout.id()));
   // Somebody has undrained the host meanwhile.
   return rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ? Exit::kAborted : ExitOf(rollout);
@@ -103,9 +107,9 @@ Exit WatchDrain(Session& session, const std::vector<std::string>& ids, DrainGoal
     }
     answered = Steady::now();
     for (const v1::Rollout& rollout : rollouts) {
-      const std::string line =
-          Sanitize(rollout.cluster() + ": " + DrainProgress(rollout, session.env().clock->Now()));
-      if (std::exchange(shown[rollout.id()], line) != line) session.Say(line, Tone::kDim);
+      const std::string line = DrainProgress(rollout, session.env().clock->Now());
+      if (!line.empty() && std::exchange(shown[rollout.id()], line) != line)
+        session.Say(Sanitize(rollout.cluster() + ": " + line), Tone::kDim);
     }
     if (const std::optional<Exit> exit = JudgeDrain(session, rollouts, goal)) return *exit;
   }

@@ -11,6 +11,7 @@
 #include "common/rpc/proto_time.h"
 #include "controller/cli/commands/campaigns/campaign.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/local/planning.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
@@ -137,7 +138,12 @@ std::optional<Exit> Attach(Session& session, const v1::Host& host, bool yes) {
 
 void ExplainDrain(Session& session, const v1::DrainHostResponse& response) {
   for (const v1::Plan& plan : response.plans()) {
-    Lines lines = RenderPlan(plan, session.is_table() ? session.OutView() : session.ErrView());
+    Lines lines =
+        local::PlanLines(plan, session.is_table() ? session.OutView() : session.ErrView());
+    // It is planned as a restart.
+    if (!session.options().verbose)
+      lines.front() =
+          Line("Stop nodes of " + Sanitize(plan.cluster()) + " for a drain", Tone::kBold);
     lines.emplace_back();
     session.Explain(lines);
   }
