@@ -4,6 +4,7 @@
 
 #include <charconv>
 #include <memory>
+#include <sstream>
 
 #include "common/base/files.h"
 #include "common/base/log.h"
@@ -16,10 +17,13 @@ namespace {
 constexpr char kCookie[] = "__Host-drover";
 constexpr char kAttributes[] = "; Path=/; Secure; HttpOnly; SameSite=Strict; Max-Age=";
 constexpr size_t kSignatureLength = 64;
-// Beyond it some are forgotten.
+// Beyond it a new key ends all sessions.
 constexpr size_t kMaxSignedOut = 10'000;
 
 std::string PathOf(const std::string& folder) { return folder + "/session.key"; }
+
+// Each line has a cookie's digest, and the time by which it has expired.
+std::string SignedOutPath(const std::string& key_path) { return key_path + ".signed-out"; }
 
 Status WriteNewKey(const std::string& path) {
   return WriteFileAtomically(path, crypto::RandomHex(32) + "\n", 0600);
@@ -62,7 +66,21 @@ StatusOr<std::unique_ptr<Sessions>> Sessions::Open(const std::string& folder, Cl
   if (sessions->Key().empty())
     return FailedPrecondition(
         path + " does not contain a valid key; delete the file to generate a new one");
+  DROVER_RETURN_IF_ERROR(sessions->LoadSignedOut());
   return sessions;
+}
+
+Status Sessions::LoadSignedOut() {
+  const StatusOr<std::string> text = ReadFile(SignedOutPath(path_));
+  if (!text.ok()) return text.status().code() == StatusCode::kNotFound ? OkStatus() : text.status();
+  std::istringstream lines(*text);
+  std::string digest;
+  for (int64_t end = 0; lines >> digest >> end; digest.clear())
+    signed_out_.emplace(digest, FromUnixMillis(end));
+  if (digest.empty()) return OkStatus();
+  // The file is damaged, so any session may have been signed out.
+  DROVER_RETURN_IF_ERROR(WriteNewKey(path_));
+  return WriteFileAtomically(SignedOutPath(path_), "", 0600);
 }
 
 Status Sessions::SignOutAll(const std::string& folder) {
@@ -112,7 +130,7 @@ StatusOr<Person> Sessions::Read(const std::string& cookie) {
   std::from_chars(end.data(), end.data() + end.size(), ends_at);
   if (!role || clock_.Now() >= FromUnixMillis(ends_at)) return refused;
   const std::lock_guard lock(mutex_);
-  if (signed_out_.contains(cookie)) return refused;
+  if (signed_out_.contains(crypto::Sha256Hex(cookie))) return refused;
   return Person{*role, DecodeUserName(rest), cookie, {}};
 }
 
@@ -120,15 +138,22 @@ StatusOr<Person> Sessions::Find(const std::string& cookies) { return Read(ValueI
 
 bool Sessions::IsOpen(const std::string& cookie) { return Read(cookie).ok(); }
 
-std::string Sessions::End(const std::string& cookie) {
-  if (IsOpen(cookie)) {
-    const std::lock_guard lock(mutex_);
-    const Time now = clock_.Now();
-    std::erase_if(signed_out_, [&](const auto& entry) { return entry.second <= now; });
-    if (signed_out_.size() >= kMaxSignedOut) signed_out_.erase(signed_out_.begin());
-    signed_out_.emplace(cookie, now + kViewerSessionLife);
+Status Sessions::End(const std::string& cookie) {
+  if (!IsOpen(cookie)) return OkStatus();
+  const std::lock_guard lock(mutex_);
+  const Time now = clock_.Now();
+  std::erase_if(signed_out_, [&](const auto& entry) { return entry.second <= now; });
+  signed_out_.emplace(crypto::Sha256Hex(cookie), now + kViewerSessionLife);
+  if (signed_out_.size() > kMaxSignedOut) {
+    DROVER_RETURN_IF_ERROR(WriteNewKey(path_));
+    signed_out_.clear();
   }
-  return std::string(kCookie) + "=" + kAttributes + "0";
+  std::string text;
+  for (const auto& [digest, end] : signed_out_)
+    text += digest + " " + std::to_string(ToUnixMillis(end)) + "\n";
+  return WriteFileAtomically(SignedOutPath(path_), text, 0600);
 }
+
+std::string Sessions::EmptyCookie() { return std::string(kCookie) + "=" + kAttributes + "0"; }
 
 }  // namespace drover::web

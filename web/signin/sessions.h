@@ -34,13 +34,16 @@ class Sessions {
   // Whether the session that a Person's `cookie` stands for still is one.
   bool IsOpen(const std::string& cookie);
 
-  // Ends it; returns the Set-Cookie header's value that makes the browser forget it. Another copy
-  // of the cookie is refused until this program ends.
-  std::string End(const std::string& cookie);
+  // Refuses every copy of the cookie from now on. After an error, only until this program ends.
+  Status End(const std::string& cookie);
+
+  // The Set-Cookie header's value that makes a browser forget its session.
+  static std::string EmptyCookie();
 
  private:
   Sessions(std::string path, Clock& clock) : path_(std::move(path)), clock_(clock) {}
 
+  Status LoadSignedOut();
   StatusOr<Person> Read(const std::string& cookie);
   // The key as the file has it now; empty where it can't be read.
   std::string Key();
@@ -49,7 +52,7 @@ class Sessions {
   Clock& clock_;
   std::mutex mutex_;
   std::string key_, stamp_;                 // guarded by mutex_
-  std::map<std::string, Time> signed_out_;  // cookie → its end; guarded by mutex_
+  std::map<std::string, Time> signed_out_;  // cookie's digest → its end; guarded by mutex_
 };
 
 }  // namespace drover::web

@@ -110,7 +110,14 @@ void Site::SignIn(const Request& request, const Way& answer) {
 
 void Site::SignOut(const Request& request, const Way& answer) {
   const StatusOr<Person> person = sessions_.Find(request.Get("cookie"));
-  SendJson(answer, "{}", {{"Set-Cookie", sessions_.End(person.ok() ? person->cookie : "")}});
+  const Status saved = sessions_.End(person.ok() ? person->cookie : "");
+  const std::vector<Header> cookie = {{"Set-Cookie", Sessions::EmptyCookie()}};
+  if (saved.ok()) return SendJson(answer, "{}", cookie);
+  LogWarning(kRoom, "cannot save a sign-out: " + Message(saved));
+  SendProblem(answer,
+              ToProblem(Internal("drover-web could not save it, so a copy of the cookie would work "
+                                 "after a restart: see its log")),
+              cookie);
 }
 
 void Site::Announce() {

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "common/base/files.h"
 #include "tests/support/temp_folder.h"
 #include "web/signin/door.h"
 #include "web/signin/sessions.h"
@@ -81,9 +82,38 @@ TEST_F(SignInTest, SigningOutEndsTheCookieAndNoOther) {
   const auto sessions = Open();
   const std::string one = Sent(sessions->Begin(Role::kOperator, "alice"));
   const std::string two = Sent(sessions->Begin(Role::kOperator, "alice"));
-  EXPECT_THAT(sessions->End(sessions->Find(one)->cookie), HasSubstr("Max-Age=0"));
+  ASSERT_TRUE(sessions->End(sessions->Find(one)->cookie).ok());
+  EXPECT_THAT(Sessions::EmptyCookie(), HasSubstr("Max-Age=0"));
   EXPECT_FALSE(sessions->Find(one).ok());
   EXPECT_TRUE(sessions->Find(two).ok());
+}
+
+TEST_F(SignInTest, ASignOutSurvivesRestarts) {
+  const std::string kept = Sent(Open()->Begin(Role::kViewer, "vera"));
+  const std::string one = Sent(Open()->Begin(Role::kViewer, "vera"));
+  const std::string two = Sent(Open()->Begin(Role::kViewer, "vera"));
+  ASSERT_TRUE(Open()->End(Open()->Find(one)->cookie).ok());
+  clock_.now += kViewerSessionLife - Millis(1);
+  ASSERT_TRUE(Open()->End(Open()->Find(two)->cookie).ok());
+  EXPECT_FALSE(Open()->Find(one).ok());
+  EXPECT_FALSE(Open()->Find(two).ok());
+  EXPECT_TRUE(Open()->Find(kept).ok());
+}
+
+TEST_F(SignInTest, ADamagedListOfSignOutsEndsAllSessionsOnce) {
+  const std::string before = Sent(Open()->Begin(Role::kViewer, "vera"));
+  ASSERT_TRUE(WriteFileAtomically(folder_.File("session.key.signed-out"), "ab 1\ncd").ok());
+  const std::string after = Sent(Open()->Begin(Role::kViewer, "vera"));
+  EXPECT_FALSE(Open()->Find(before).ok());
+  EXPECT_TRUE(Open()->Find(after).ok());
+}
+
+TEST_F(SignInTest, ASignOutThatCannotBeSavedSaysSoAndStillCounts) {
+  const auto sessions = Open();
+  const std::string cookie = Sent(sessions->Begin(Role::kOperator, "alice"));
+  std::filesystem::create_directory(folder_.File("session.key.signed-out"));
+  EXPECT_FALSE(sessions->End(sessions->Find(cookie)->cookie).ok());
+  EXPECT_FALSE(sessions->Find(cookie).ok());
 }
 
 TEST_F(SignInTest, SigningAllOutCountsAtOnce) {
