@@ -79,10 +79,9 @@ class Connection final : public EventStream,
     }
   }
 
-  void Send(std::shared_ptr<const std::string> events, Millis pause,
-            std::function<void()> next) override {
-    Post([events = std::move(events), pause, next = std::move(next)](Connection& self) mutable {
-      self.Push({std::move(events), pause, std::move(next), false});
+  void Send(std::shared_ptr<const std::string> events, std::function<void()> next) override {
+    Post([events = std::move(events), next = std::move(next)](Connection& self) mutable {
+      self.Push({std::move(events), std::move(next), false});
     });
   }
 
@@ -106,7 +105,6 @@ class Connection final : public EventStream,
  private:
   struct Piece {
     std::shared_ptr<const std::string> bytes;
-    Millis pause{0};
     std::function<void()> next;
     bool last = false;
   };
@@ -259,7 +257,7 @@ class Connection final : public EventStream,
   }
 
   void Say(std::string text, bool last) {
-    Push({std::make_shared<const std::string>(std::move(text)), Millis(0), nullptr, last});
+    Push({std::make_shared<const std::string>(std::move(text)), nullptr, last});
   }
 
   void Push(Piece piece) {
@@ -280,17 +278,9 @@ class Connection final : public EventStream,
                         self->writing_ = false;
                         if (error) return self->Close();
                         if (piece->last) return self->CloseSoon();
-                        if (piece->next) self->GoOn(piece->pause, std::move(piece->next));
+                        if (piece->next) piece->next();
                         self->Write();
                       });
-  }
-
-  void GoOn(Millis pause, std::function<void()> next) {
-    if (pause.count() == 0) return next();
-    pause_.expires_after(pause);
-    pause_.async_wait([self = this->shared_from_this(), next = std::move(next)](Error error) {
-      if (!error && !self->closed_) next();
-    });
   }
 
   // Closing at once, with bytes unread, would take the last answer back from the other side.

@@ -45,10 +45,9 @@ struct Response {
 class EventStream {
  public:
   virtual ~EventStream() = default;
-  // Writes `events`; then, when they are out and `pause` has passed, calls `next` on the server's
+  // Writes `events`; then, when they are out, calls `next` on the server's
   // thread. Only after that the next Send. Where the connection ended meanwhile nobody is called.
-  virtual void Send(std::shared_ptr<const std::string> events, Millis pause,
-                    std::function<void()> next) = 0;
+  virtual void Send(std::shared_ptr<const std::string> events, std::function<void()> next) = 0;
   // Closes the connection after `last`.
   virtual void End(std::string last) = 0;
 };

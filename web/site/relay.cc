@@ -8,13 +8,9 @@
 namespace drover::web {
 namespace {
 
-// Of what is large a reader gets the next state a moment later: the controller sends the newest one
-// whenever it is asked for the next.
-constexpr size_t kLarge = 4096;
-constexpr Millis kPause{250};
-
 struct Line {
   const Call* call = nullptr;
+  std::function<std::string()> ends_with;
   std::shared_ptr<EventStream> stream;
   std::shared_ptr<Reading> reading;
   std::shared_ptr<void> seat;
@@ -22,9 +18,8 @@ struct Line {
 };
 
 void PassOn(const std::shared_ptr<Line>& line, const std::string& bytes) {
-  const auto text = line->texts->Of(*line->call, bytes);
-  const bool state = line->call->method->name().starts_with("Watch") && text->size() >= kLarge;
-  line->stream->Send(text, state ? kPause : Millis(0), [line] { line->reading->Next(); });
+  if (const std::string last = line->ends_with(); !last.empty()) return line->stream->End(last);
+  line->stream->Send(line->texts->Of(*line->call, bytes), [line] { line->reading->Next(); });
 }
 
 }  // namespace
@@ -35,6 +30,7 @@ void Relay(const Controller& controller, SharedReadings& readings, RelayRequest 
            Answer& answer) {
   const auto line = std::make_shared<Line>();
   line->call = request.call;
+  line->ends_with = request.ends_with;
   line->seat = std::move(request.seat);
   line->texts = std::move(request.texts);
   // Runs on this thread, thus after what is below.

@@ -16,7 +16,7 @@ struct RelayRequest {
   const Call* call = nullptr;
   std::string request;  // the call's, as bytes
   std::string as;       // whom it is for
-  // As StreamHooks has it.
+  // As StreamHooks has it; also asked before each message, on any thread.
   std::function<std::string()> ends_with;
   // Kept until the stream has ended.
   std::shared_ptr<void> seat;

@@ -11,9 +11,7 @@ namespace {
 constexpr Millis kAdmission{10'000};
 
 // Whether each of its messages says all there is.
-bool TellsStates(const Call& call) {
-  return call.name == "RolloutService/WatchRollout" || call.name == "CampaignService/WatchCampaign";
-}
+bool TellsStates(const Call& call) { return call.name == "RolloutService/WatchRollout"; }
 
 }  // namespace
 

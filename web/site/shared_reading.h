@@ -1,4 +1,4 @@
-// One person who looks at a rollout in several tabs and on a wall costs the controller one stream.
+// One person who watches a rollout several times costs the controller one stream.
 #ifndef DROVER_WEB_SITE_SHARED_READING_H_
 #define DROVER_WEB_SITE_SHARED_READING_H_
 

@@ -99,7 +99,7 @@ TEST(ServerTest, AStreamThatIsNotReadIsClosed) {
   const auto server = Serve(options, [&](const Request&, const std::shared_ptr<Answer>& answer) {
     const auto stream = answer->Begin({nullptr, [&] { ++closed; }});
     // More than the kernel keeps for the two.
-    stream->Send(std::make_shared<const std::string>(32 * 1024 * 1024, 'x'), Millis(0), nullptr);
+    stream->Send(std::make_shared<const std::string>(32 * 1024 * 1024, 'x'), nullptr);
   });
   Client client(server->port());
   client.Write(RequestText("GET", "/", {}));

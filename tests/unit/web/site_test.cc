@@ -236,6 +236,18 @@ TEST(SiteTest, AStreamEndsWithItsSession) {
   EXPECT_TRUE(client.ReadToEnd());
 }
 
+TEST(SiteTest, NoMessageFollowsASignOut) {
+  ServedSite site;
+  const std::string call = "RolloutService/WatchRollout";
+  site.fake.Hold(call);
+  const Header session = site.Session(Role::kViewer);
+  const auto client = Watch(site, session);
+  ASSERT_TRUE(Eventually([&] { return site.fake.Open(call) == 1; }));
+  site.Post("/api/v1/sign-out", {session}, "");
+  site.fake.Push(call, RolloutOf("late"));
+  EXPECT_THAT(client->ReadEvent(), HasSubstr("UNAUTHENTICATED"));
+}
+
 TEST(SiteTest, OnePersonHasTwentyStreams) {
   ServedSite site;
   const std::string call = "EventService/WatchEvents";
