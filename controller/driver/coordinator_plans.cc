@@ -74,7 +74,9 @@ StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
     wanted = std::move(exact.request);
     if (exact.reached) wanted.to_version.clear();
   }
-  if (rollout::TargetsImages(wanted) && wanted.HasTarget()) {
+  // A plan also says what is wrong with a target that is no version.
+  if (wanted.HasTarget() &&
+      (rollout::TargetsImages(wanted) || !rollout::ParseVersion(wanted.to_version))) {
     DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(wanted));
     return std::move(plan.checks);
   }
