@@ -51,17 +51,23 @@ std::string Plan::ClusterUuid() const {
 
 std::vector<std::string> Differences(const std::map<std::string, std::string>& planned,
                                      const std::map<std::string, std::string>& now) {
+  // As Docker shortens its IDs.
+  const auto brief = [](const std::string& state) {
+    const bool is_hash =
+        state.size() == 64 && state.find_first_not_of("0123456789abcdef") == std::string::npos;
+    return is_hash ? state.substr(0, 12) : state;
+  };
   std::vector<std::string> out;
   for (const auto& [thing, state] : planned) {
     const auto it = now.find(thing);
     if (it == now.end()) {
       out.push_back(thing + " is gone");
     } else if (it->second != state) {
-      out.push_back(thing + " changed: " + state + " → " + it->second);
+      out.push_back(thing + " changed: " + brief(state) + " → " + brief(it->second));
     }
   }
   for (const auto& [thing, state] : now) {
-    if (!planned.contains(thing)) out.push_back(thing + " is new: " + state);
+    if (!planned.contains(thing)) out.push_back(thing + " is new: " + brief(state));
   }
   return out;
 }

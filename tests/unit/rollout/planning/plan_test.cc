@@ -120,6 +120,8 @@ TEST(FingerprintTest, NamesWhatChanged) {
   world.cluster.nodes.pop_back();
   EXPECT_THAT(Differences(before, Fingerprint(HealthySpec(), world)),
               ElementsAre(HasSubstr("node os-3 is gone")));
+  EXPECT_THAT(Differences({{"file", std::string(64, 'a')}}, {{"file", std::string(64, 'b')}}),
+              ElementsAre("file changed: aaaaaaaaaaaa → bbbbbbbbbbbb"));
 }
 
 }  // namespace
