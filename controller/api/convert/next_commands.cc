@@ -36,6 +36,15 @@ pb::PauseCause Shown(rollout::PauseCause cause) {
   return pb::PAUSE_CAUSE_UNSPECIFIED;
 }
 
+// The rollback that has undone it, or that is still open.
+const Rollout* RollbackOf(const Rollout& rollout, const rollout::UpgradeHistory* history) {
+  if (history == nullptr || history->rollouts().empty()) return nullptr;
+  const Rollout& newest = history->rollouts().front();
+  const bool is_undoing = !HasEnded(newest.phase) && newest.plan->undo && !newest.plan->Reverts() &&
+                          newest.plan->undo->rollout == rollout.id.str();
+  return is_undoing ? &newest : history->UndoneBy(rollout.id.str());
+}
+
 }  // namespace
 
 pb::Action MakeAction(pb::ActionPurpose purpose, const std::string& text,
@@ -90,10 +99,14 @@ void PossibleNow(const Rollout& rollout, const rollout::UpgradeHistory* history,
     shown->set_denied_by(hold.denied_by);
     shown->set_reason(hold.reason);
   }
-  if (const Rollout* undoing = history == nullptr ? nullptr : history->UndoneBy(rollout.id.str())) {
+  if (const Rollout* undoing = RollbackOf(rollout, history)) {
     const std::string undone_by = undoing->id.str();
-    out->set_rollback("undone by rollback " + undone_by);
-    AddAction(MakeAction(pb::ACTION_PURPOSE_INSPECT, "Shows the rollback that has undone it.",
+    const bool is_paused = undoing->phase == rollout::Phase::kPaused;
+    out->set_undone_by(undone_by);
+    out->set_rollback(HasEnded(undoing->phase) ? "undone by rollback " + undone_by
+                                               : "its rollback " + undone_by +
+                                                     (is_paused ? " is paused" : " is running"));
+    AddAction(MakeAction(pb::ACTION_PURPOSE_INSPECT, "Shows its rollback.",
                          "drover rollout show " + undone_by),
               out);
     return;

@@ -51,6 +51,15 @@ TEST_F(UndoneTest, OffersNoWayBackAnyMore) {
   EXPECT_THAT(shown.next_commands(), ElementsAre("drover rollout show b0b0b0b0"));
 }
 
+TEST_F(UndoneTest, APausedRollbackIsTheOnlyAdvice) {
+  Keep(Phase::kPaused);
+  const pb::Rollout shown = Show();
+  EXPECT_EQ(shown.rollback(), "its rollback b0b0b0b0 is paused");
+  EXPECT_EQ(shown.undone_by(), "b0b0b0b0");
+  EXPECT_THAT(shown.next_commands(), ElementsAre("drover rollout show b0b0b0b0"));
+  EXPECT_THAT(shown.next_steps(), ElementsAre());
+}
+
 TEST_F(UndoneTest, ARollbackThatFailedHasUndoneNothing) {
   Keep(Phase::kFailed);
   const pb::Rollout shown = Show();
