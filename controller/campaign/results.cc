@@ -230,6 +230,7 @@ void Plan(Engine& e, size_t cluster) {
   rollout::PlanRequest request = e.c().wanted;
   request.cluster = state.name;
   request.earlier_releases = ReleasesBefore(e.c(), state.wave);
+  request.campaign = e.c().id;
   request.accept_downtime = AcceptsDowntime(e.c(), state);
   PlanCluster action{cluster, state.attempt, std::move(request)};
   if (!state.up_to_date || state.wait == Wait::kPartner) action.partners = PartnersOf(e.c(), state);

@@ -180,6 +180,11 @@ Status ClusterService::Get(const std::string& name, pb::Cluster* out) {
   AddDrift(spec, parts_.agents->Hosts(), out);
   Merge(looks_.At({{record.file, spec}}, jobs::Depth::kMembers, look_timeout_).front(), out);
   const rollout::World world = driver::ReportedWorld(*parts_.agents, spec, out->version());
+  for (const rollout::HostView& host : world.hosts) {
+    for (pb::ClusterMember& node : *out->mutable_members()) {
+      if (host.cordoned && node.member().host() == host.name) node.set_cordoned(true);
+    }
+  }
   for (const auto& mismatch : rollout::FindDashboardsMismatches(spec, world)) {
     if (mismatch.upgradable) out->add_outdated_dashboards(mismatch.text);
   }

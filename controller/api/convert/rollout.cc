@@ -412,6 +412,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   TimesToProto(rollout, now, out);
   PossibleNow(rollout, history, out);
   out->set_started_by(rollout.started_by);
+  if (const auto& id = rollout.plan->request.campaign; !id.empty()) out->set_campaign(id);
   if (plan.request.from_files) {
     const auto begun = [](const rollout::MemberState& m) { return m.step != MemberStep::kPending; };
     out->set_changed(rollout::HasStopped(rollout) ||
