@@ -1,7 +1,7 @@
 # The controller's structs as messages of the control services.
 drover_room(drover_convert
   SOURCES
-    advice/actions.cc advice/costs.cc advice/next_steps.cc
+    advice/actions.cc advice/confirmation.cc advice/costs.cc advice/next_steps.cc
     convert/common.cc convert/next_commands.cc
     convert/drain.cc
     convert/host.cc
@@ -9,7 +9,7 @@ drover_room(drover_convert
     convert/rollout.cc
     convert/rollout_view.cc
     convert/snapshot.cc convert/volume_backup.cc
-  DEPENDS drover_messages drover_campaign drover_rollout drover_rpc drover_control_proto drover_base)
+  DEPENDS drover_messages drover_campaign drover_rollout drover_rpc drover_crypto drover_control_proto drover_base)
 
 drover_room(drover_api
   SOURCES

@@ -6,6 +6,7 @@
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
+#include "controller/api/advice/confirmation.h"
 #include "controller/api/advice/costs.h"
 #include "controller/model/restart_command.h"
 #include "controller/rollout/control.h"
@@ -76,7 +77,7 @@ class Offer {
     action.set_member(asked.skip.empty() ? member : asked.skip);
     if (!asked.skip.empty())
       action.set_command(action.command() + " " + ShellOption("--skip", asked.skip));
-    actions_.push_back(action);
+    SetConfirmation(rollout_, &actions_.emplace_back(action));
   }
 
   void Add(pb::ActionPurpose purpose, const std::string& text, const std::string& command,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/api/advice/confirmation.h"
 #include "controller/api/campaigns/campaign_draft.h"
 #include "controller/api/campaigns/campaign_overlap.h"
 #include "controller/api/campaigns/campaign_view.h"
@@ -53,6 +54,19 @@ StatusOr<campaign::Asked> ReadAsked(const Caller& caller, const pb::AskCampaignR
   asked.retry = request.retry();
   asked.now = request.now();
   return asked;
+}
+
+Status CheckConfirmed(const jobs::Parts& parts, const StatusOr<campaign::Campaign>& campaign,
+                      const pb::AskCampaignRequest& request) {
+  if (!campaign.ok() || request.confirmation().empty()) return campaign.status();
+  pb::Campaign whole;
+  ToProto(*campaign, parts.clock->Now(), &whole);
+  pb::CampaignCluster row;
+  for (const campaign::ClusterState& cluster : campaign->clusters) {
+    if (cluster.name == request.cluster()) ToProto(parts, *campaign, cluster, &row);
+  }
+  const auto& actions = request.cluster().empty() ? whole.actions() : row.actions();
+  return CheckConfirmation(request.confirmation(), {actions.begin(), actions.end()});
 }
 
 // Aborts the campaigns that `draft` replaces, if `starter` is set.
@@ -154,6 +168,8 @@ Handler CampaignService::AskCampaign() {
         if (!asked.ok()) return rpc::ToGrpc(asked.status());
         const auto id = jobs::CampaignId(parts_, question.id());
         if (!id.ok()) return rpc::ToGrpc(id.status());
+        if (const Status same = CheckConfirmed(parts_, campaigns_.Get(*id), question); !same.ok())
+          return rpc::ToGrpc(same);
         const auto campaign = campaigns_.Ask(*id, *asked);
         if (!campaign.ok()) return rpc::ToGrpc(campaign.status());
         Show(*campaign, answer->mutable_campaign());

@@ -5,6 +5,7 @@
 
 #include "common/base/printed_commands.h"
 #include "controller/api/advice/actions.h"
+#include "controller/api/advice/confirmation.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/release_lookup.h"
 #include "controller/campaign/expected.h"
@@ -112,6 +113,20 @@ void AddWaves(const campaign::Campaign& campaign, pb::Campaign* out) {
   }
 }
 
+// The clusters that a request to the whole campaign approves, or whose failure it accepts.
+std::string ClustersAffectedBy(const campaign::Campaign& campaign, const campaign::Asked& asked) {
+  using enum campaign::Standing;
+  const bool approves =
+      asked.request == campaign::Request::kApprove && asked.cluster.empty() && !asked.wave;
+  if (!approves && asked.request != campaign::Request::kResume) return "";
+  std::string names;
+  for (const campaign::ClusterState& one : campaign.clusters) {
+    const campaign::Standing is = ShownStanding(one);
+    if (approves ? is == kAsking : is == kFailed || is == kUnreachable) names += one.name + " ";
+  }
+  return names;
+}
+
 // One that is there only while the engine takes it; the command says with which option.
 template <typename Message>
 void AddAction(const campaign::Campaign& campaign, pb::ActionKind kind,
@@ -130,6 +145,7 @@ void AddAction(const campaign::Campaign& campaign, pb::ActionKind kind,
                       (asked.wave ? " --wave " + std::to_string(*asked.wave + 1) : ""));
   action->set_member(asked.skip.empty() ? asked.cluster : asked.skip);
   action->set_call("CampaignService/AskCampaign");
+  SetConfirmation(text + ClustersAffectedBy(campaign, asked), action);
 }
 
 void AddActions(const campaign::Campaign& campaign, pb::Campaign* out) {
@@ -247,6 +263,8 @@ void ToProto(const jobs::Parts& parts, const campaign::ClusterState& cluster,
   out->set_batch(static_cast<uint32_t>(std::min(rollout->batch + 1, rollout->plan->batches)));
   out->set_batches(static_cast<uint32_t>(rollout->plan->batches));
   out->set_now(WaitOf(*rollout));
+  if (cluster.hops > 0 || !rollout->plan->request.final_version.empty())
+    out->set_hop_version(rollout->plan->Target());
 }
 
 void ToProto(const jobs::Parts& parts, const campaign::Campaign& campaign,

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "controller/api/advice/actions.h"
+#include "controller/api/advice/confirmation.h"
 #include "controller/api/convert/volume_backup.h"
 #include "controller/api/rollouts/approver.h"
 #include "controller/api/rollouts/history_page.h"
@@ -38,6 +40,15 @@ grpc::Status Ask(const jobs::Parts& parts, const Caller& caller, rollout::Reques
                  const std::string& skip = "") {
   const rollout::Asked asked{what, caller.name, reason, skip};
   return Answer(parts, caller, parts.coordinator->Ask(question.id(), asked), answer);
+}
+
+template <typename Request>
+StatusOr<rollout::Rollout> AskAsConfirmed(const jobs::Parts& parts, const Request& question,
+                                          const rollout::Asked& asked) {
+  return parts.coordinator->AskIf(
+      question.id(), asked, [shown = question.confirmation()](const rollout::Rollout& present) {
+        return CheckConfirmation(shown, ActionsOf(present));
+      });
 }
 
 // No value: the cluster has no upgrade in effect.
@@ -289,14 +300,15 @@ Handler RolloutService::ResumeRollout() {
         RetryPasswordOf(parts_, question.id());
         const rollout::Asked asked{rollout::Request::kResume, caller.name, question.reason(),
                                    question.skip(), question.outside_window()};
-        return Answer(parts_, caller, parts_.coordinator->Ask(question.id(), asked), answer);
+        return Answer(parts_, caller, AskAsConfirmed(parts_, question, asked), answer);
       });
 }
 
 Handler RolloutService::AbortRollout() {
   return Unary<pb::AbortRolloutRequest, pb::AbortRolloutResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
-        return Ask(parts_, caller, rollout::Request::kAbort, question.reason(), question, answer);
+        const rollout::Asked asked{rollout::Request::kAbort, caller.name, question.reason()};
+        return Answer(parts_, caller, AskAsConfirmed(parts_, question, asked), answer);
       });
 }
 
@@ -325,7 +337,7 @@ Handler RolloutService::ApproveRollout() {
         if (may.ok()) may = CheckWindow(parts_, question.id());
         if (!may.ok()) return rpc::ToGrpc(may);
         const rollout::Asked asked = Approval(caller, question.by());
-        return Answer(parts_, caller, parts_.coordinator->Ask(question.id(), asked), answer);
+        return Answer(parts_, caller, AskAsConfirmed(parts_, question, asked), answer);
       });
 }
 

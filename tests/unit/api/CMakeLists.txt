@@ -8,6 +8,7 @@ drover_test(api_test unit
     cluster_changes_test.cc
     cluster_service_test.cc
     comparison_test.cc
+    confirmation_test.cc
     control_server_test.cc
     control_streams_test.cc
     convert_test.cc

@@ -51,6 +51,21 @@ TEST_F(RolloutListTest, RollbackLeavesTheChoiceToANewerController) {
   EXPECT_THAT(Run({"rollback", "search", "--plan"}).err, HasSubstr("last of search"));
 }
 
+TEST_F(RolloutListTest, ARollbackThatOnlyAbortsConfirmsWhatItHasDescribed) {
+  clusters_.clusters.add_clusters()->set_name("search");
+  rollouts_.roll_back = [](const auto&, v1::RollBackRolloutResponse& response) {
+    response.mutable_rollout()->set_id("dbc05878");
+    v1::Action& action = *response.mutable_rollout()->add_actions();
+    action.set_kind(v1::ACTION_KIND_ABORT);
+    action.set_confirmation("no-loss");
+    return grpc::Status::OK;
+  };
+  rollouts_.abort = [](const v1::AbortRolloutRequest& request, auto&) {
+    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "got " + request.confirmation());
+  };
+  EXPECT_THAT(Run({"rollout", "rollback", "dbc05878", "--yes"}).err, HasSubstr("got no-loss"));
+}
+
 TEST_F(RolloutListTest, ShowSpeaksOnlyOfNodesThatAreUpAndDoesNotOfferItself) {
   v1::Cluster& cluster = *clusters_.clusters.add_clusters();
   cluster.set_name("search");

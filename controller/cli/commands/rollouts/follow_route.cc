@@ -181,6 +181,12 @@ class RouteFollower {
     if (!session_.Confirm("\nContinue?", args_.yes)) return Exit::kError;
     Request request;
     request.set_id(route_.rollout().id());
+    if constexpr (requires { request.confirmation(); }) {
+      const bool aborts = route_.step() == v1::ROUTE_STEP_ABORT;
+      if (!args_.yes)
+        request.set_confirmation(ConfirmationOf(
+            route_.rollout(), aborts ? v1::ACTION_KIND_ABORT : v1::ACTION_KIND_RESUME));
+    }
     Response response;
     const grpc::Status status = session_.CallToStart(session_.connection().rollouts(), method,
                                                      request, response, kObserveTimeout);
@@ -238,6 +244,11 @@ Exit ExitByNodes(Session& session, const std::string& cluster) {
   session.Say("Not every node is in the cluster. To see why: " + printed::Repair(cluster),
               Tone::kWarn);
   return Exit::kProblems;
+}
+
+std::string ConfirmationOf(const v1::Rollout& rollout, v1::ActionKind kind) {
+  const auto action = std::ranges::find(rollout.actions(), kind, &v1::Action::kind);
+  return action == rollout.actions().end() ? "" : action->confirmation();
 }
 
 bool MayContinue(Session& session, const PlanArgs& args) {

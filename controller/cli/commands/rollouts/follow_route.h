@@ -27,6 +27,9 @@ Exit FollowRoute(Session& session, const PlanArgs& args, const RoutedCommand& co
 // The exit code of a command that has met its goal without a rollout that verifies the nodes.
 Exit ExitByNodes(Session& session, const std::string& cluster);
 
+// For a request that the controller must refuse if its consequences differ from those in `rollout`.
+std::string ConfirmationOf(const v1::Rollout& rollout, v1::ActionKind kind);
+
 // Whether the owner can be asked about a paused rollout, or has answered with --continue.
 bool MayContinue(Session& session, const PlanArgs& args);
 

@@ -34,6 +34,7 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
   v1::AbortRolloutRequest request;
   request.set_id(rollout.id());
   request.set_reason("rolled back");
+  request.set_confirmation(ConfirmationOf(rollout, v1::ACTION_KIND_ABORT));
   v1::AbortRolloutResponse response;
   const grpc::Status status = session.Call(
       session.connection().rollouts(), &v1::RolloutService::Stub::AbortRollout, request, response);
