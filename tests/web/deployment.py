@@ -89,22 +89,33 @@ class Deployment(contextlib.ExitStack):
         self.callback(run(stage.follow).cancel)
         stage.apply()
 
-    def start_monitoring(self, refused: str) -> None:
-        """Starts drover-web, which asks the receiver to approve the cluster `refused`, and Prometheus."""
+    def configure_web(self, settings: dict) -> None:
+        """Writes drover-web's certificate and settings."""
         self.drover("operator", "create", "web", "--role", "operator", "--out", str(self.directory / "web.pem"))
-        token = self._write("token", secrets.token_hex(32))
-        secret = self._write("secret", "whsec_" + base64.b64encode(secrets.token_bytes(32)).decode())
         (self.directory / "web").mkdir()
-        web = {
+        basics = {
             "listen": self.web,
             "url": f"http://{self.web}",
             "data_folder": str(self.directory / "web"),
             "controller": {"address": self.stage.fleet.address, "certificate": "web.pem"},
+        }
+        self._write("web.yaml", basics | settings)
+
+    def start_web(self) -> subprocess.Popen:
+        """Does not wait for it."""
+        return self._spawn(BIN / "drover-web", "--config", str(self.directory / "web.yaml"))
+
+    def start_monitoring(self, refused: str) -> None:
+        """Starts drover-web, which asks the receiver to approve the cluster `refused`, and Prometheus."""
+        token = self._write("token", secrets.token_hex(32))
+        secret = self._write("secret", "whsec_" + base64.b64encode(secrets.token_bytes(32)).decode())
+        web = {
             "tokens": [{"name": "prometheus", "role": "viewer", "file": token, "may": ["metrics"]}],
             "notify": [{"name": "ops", "type": "webhook", "url": self.receiver.url}],
             "ask": [{"clusters": [refused], "url": self.receiver.url, "secret_file": secret}],
         }
-        self._spawn(BIN / "drover-web", "--config", self._write("web.yaml", web))
+        self.configure_web(web)
+        self.start_web()
         job: dict = {"job_name": "drover", "authorization": {"credentials_file": token}}
         prometheus = {
             "global": {"scrape_interval": "2s", "evaluation_interval": "2s"},
@@ -124,10 +135,11 @@ class Deployment(contextlib.ExitStack):
         path.write_text(content if isinstance(content, str) else json.dumps(content))
         return str(path)
 
-    def _spawn(self, program: Path, *arguments: str) -> None:
+    def _spawn(self, program: Path, *arguments: str) -> subprocess.Popen:
         with (self.directory / f"{program.name}.log").open("w") as log:
             process = self.enter_context(subprocess.Popen([program, *arguments], stdout=log, stderr=log))
         self.callback(process.kill)
+        return process
 
     def drover(self, *arguments: str, check: bool = True) -> str:
         """The output of a CLI command."""

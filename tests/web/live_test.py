@@ -17,7 +17,6 @@ class LiveTest(PageTest):
         self.browser.see("SUCCEEDED", seconds=20)
         self.browser.see("3 of 3 members run 2.19.1")
         self.assertTrue(self.browser.run("return document.title").startswith("✔ metrics 3/3"))
-        self.browser.wait("end of the stream", lambda: self.stand_in.streams == 0)
 
     def test_focus_and_marked_text_survive(self):
         self.go("rollout/c0ffee42")
@@ -35,16 +34,59 @@ class LiveTest(PageTest):
         self.world.call("RolloutService/AbortRollout", {"id": "c0ffee42"})
         self.browser.wait("ABORTED", lambda: "ABORTED" in self.browser.text(), 30)
 
-    def test_one_stream_and_none_while_hidden(self):
-        for screen in ("rollout/c0ffee42", "events", "rollout/7f3c9a1e"):
-            self.go(screen)
-        self.browser.wait("single stream", lambda: self.stand_in.streams == 1)
+    def test_a_hidden_tab_rests_and_catches_up(self):
+        self.go("rollout/7f3c9a1e")
         hide = """Object.defineProperty(document, 'hidden', {value: arguments[0], configurable: true});
             document.dispatchEvent(new Event('visibilitychange'));"""
         self.browser.run(hide, True)
-        self.browser.wait("closed stream", lambda: self.stand_in.streams == 0)
+        self.browser.see("s old", ".top .link")
+        self.world.call("RolloutService/AbortRollout", {"id": "7f3c9a1e"})
         self.browser.run(hide, False)
-        self.browser.wait("stream again", lambda: self.stand_in.streams == 1)
+        self.browser.see("ABORTED")
+
+    def test_a_screen_that_cannot_be_loaded_keeps_its_data_and_says_their_age(self):
+        self.go("rollout/7f3c9a1e")
+        self.world.data["rollouts"].clear()
+        self.browser.see("no rollout is called 7f3c9a1e", "main")
+        self.browser.see("s old", ".top .link")
+        self.browser.see("search-prod", "h1")
+
+    def test_a_cluster_is_asked_again_when_its_rollout_moves_and_otherwise_dated(self):
+        self.go("cluster/search-prod")
+        self.browser.see("Checked", ".title")
+        self.assertLess(len(self.made("ClusterService/GetCluster")), len(self.made("RolloutService/ListRollouts")))
+        next(one for one in self.world.data["clusters"] if one["name"] == "search-prod")["version"] = "2.19.9"
+        self.world.call("RolloutService/AbortRollout", {"id": "7f3c9a1e"})
+        self.browser.see("2.19.9", ".title")
+
+    def test_a_dialog_follows_its_action(self):
+        rollout = next(one for one in self.world.data["rollouts"] if one["id"] == "7f3c9a1e")
+        abort = next(one for one in rollout["actions"] if one["kind"] == "ACTION_KIND_ABORT")
+        abort["confirmation"] = "before"
+        self.go("rollout/7f3c9a1e")
+        self.browser.click("Abort")
+        self.browser.run("document.querySelector('dialog input').focus()")
+        self.browser.press("late")
+        abort.update(text="It leaves os-1 on 2.19.1.", confirmation="after")
+        self.browser.see("The consequences have changed", "dialog")
+        self.browser.see("It leaves os-1 on 2.19.1.", "dialog")
+        self.browser.click("Abort")
+        made = self.browser.wait("request", lambda: self.made("RolloutService/AbortRollout"))
+        self.assertEqual([{"id": "7f3c9a1e", "reason": "late", "confirmation": "after"}], made)
+
+    def test_a_dialog_ends_with_its_action_and_with_its_screen(self):
+        self.go("host/h2")
+        self.browser.click("Cordon")
+        self.world.call("FleetService/CordonHost", {"host": "h2"})
+        self.browser.see("no longer available", "dialog")
+        self.assertEqual(["Close"], self.browser.texts("dialog button"))
+        self.browser.run("history.back()")
+        self.browser.wait("closed dialog", lambda: not self.browser.text("dialog[open]"))
+
+    def test_a_sign_out_in_another_tab_ends_this_one(self):
+        self.go("events")
+        self.browser.command("Network.clearBrowserCookies")
+        self.browser.see("You are not signed in")
 
     def test_the_controller_is_away(self):
         self.go("rollout/c0ffee42")

@@ -112,7 +112,7 @@ class Browser:
     def click(self, label: str) -> None:
         """A button or link by what it says, as a person with a mouse does."""
         script = """const there = document.querySelector('dialog[open]') ?? document;
-            return [...there.querySelectorAll('button, a, summary')].find(one => [one.innerText.trim(), one.ariaLabel].includes(arguments[0]) && one.checkVisibility()) ?? null"""
+            return [...there.querySelectorAll('button, a, summary')].find(one => [one.innerText.trim(), one.ariaLabel].includes(arguments[0]) && one.checkVisibility() && !one.disabled) ?? null"""
         self.wait(f"button “{label}”", lambda: self._try_click(self.run(script, label)))
 
     def _try_click(self, element: dict | None) -> bool:

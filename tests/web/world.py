@@ -195,6 +195,9 @@ class World:
     def on_CheckCluster(self, _request):
         return {"checks": self.data["plans"][0]["checks"]}
 
+    def on_ListChecks(self, _request):
+        return {"checks": [{"id": f"P{number}", "waivable": number != 8} for number in range(1, 51)]}
+
     def on_GetController(self, _request):
         return {"version": "0.1.0", "fleet": "prod", "agent_address": "controller.example:7441", "epoch": 4}
 

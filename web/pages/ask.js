@@ -1,78 +1,103 @@
 // What can be done now: buttons for what the controller and one's role allow, commands for the rest. Each button asks first.
 import { h, patch } from './dom.js';
 import { call, may, page, Refusal } from './page.js';
-import { command, folded } from './parts.js';
+import { command, folded, link } from './parts.js';
 import { badge } from './signs.js';
 import { capitalized, word } from './words.js';
 
 /**
  * `text` says what follows; `act` does it, and gets what was written into the field that `reason` names.
- * Without `act`, the dialog offers `command` to copy.
+ * Without `act`, the dialog offers `command` to copy. `confirmation` changes with the consequences.
  * @typedef {{title: string, text: import('./dom.js').Content, button: string, command?: string, reason?: string,
- *   danger?: boolean, act?: (reason: string) => Promise<void>}} Question
+ *   confirmation?: string, danger?: boolean, act?: (reason: string) => Promise<void>}} Question
+ * @typedef {{box: HTMLDialogElement, question: Question, refused: string, busy: boolean, changedAt: number}} Dialog
  */
 
-/** @type {HTMLDialogElement | undefined} */
-let dialog;
+/** Milliseconds after a change, so that no click confirms what nobody has read. */
+const READING_TIME = 2000;
+const CHANGED = 'The consequences have changed since you opened this. Read them again.';
 
-/** Asks in a dialog, then does it; what is refused is said there. @param {Question} question */
-export function ask(question) {
-  dialog?.remove();
-  dialog = document.createElement('dialog');
-  dialog.setAttribute('aria-labelledby', 'question');
-  document.body.append(dialog);
-  drawQuestion(dialog, question, '', false);
-  dialog.showModal();
+/** @type {Dialog | undefined} */
+let dialog;
+/** The questions of the view that is being drawn. @type {Question[]} */
+let offered = [];
+
+/** A view's click handler: asks in a dialog, which follows the question in later views. @param {Question} question */
+export function asks(question) {
+  offered.push(question);
+  return () => {
+    dialog?.box.remove();
+    const box = document.body.appendChild(document.createElement('dialog'));
+    box.setAttribute('aria-labelledby', 'question');
+    dialog = { box, question, refused: '', busy: false, changedAt: 0 };
+    drawDialog(dialog, true);
+    box.showModal();
+  };
 }
 
-/** @param {HTMLDialogElement} box @param {Question} question @param {string} refused @param {boolean} busy */
-function drawQuestion(box, question, refused, busy) {
-  const close = () => box.close();
+export const closeQuestion = () => dialog?.box.close();
+
+/** To be called after each view. */
+export function drawQuestion() {
+  const shown = dialog?.question;
+  const newest = offered.find((one) => one.title === shown?.title && one.command === shown.command);
+  offered = [];
+  if (!dialog?.box.open || dialog.busy) return;
+  if (newest && newest.confirmation !== shown?.confirmation) dialog.changedAt = Date.now();
+  dialog.question = newest ?? dialog.question;
+  drawDialog(dialog, Boolean(newest));
+}
+
+/** @param {Dialog} open @param {boolean} possible */
+function drawDialog(open, possible) {
+  const { box, question, changedAt } = open;
   const act = async (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
-    const field = /** @type {HTMLInputElement | null} */ (box.querySelector('input'));
-    drawQuestion(box, question, '', true);
+    [open.refused, open.busy] = ['', true];
+    drawDialog(open, true);
     try {
-      await question.act?.(field?.value ?? '');
-      close();
+      await question.act?.(box.querySelector('input')?.value ?? '');
+      box.close();
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      drawQuestion(
-        box,
-        question,
-        [error.message, ...(error.detail.changes ?? [])].join('\n'),
-        false,
-      );
+      open.refused = [error.message, ...(error.detail.changes ?? [])].join('\n');
     }
+    open.busy = false;
+    page.reload();
   };
+  const acts = possible && question.act;
+  const disabled = open.busy || Date.now() - changedAt < READING_TIME;
+  const warning = open.refused || (possible && changedAt > 0 && CHANGED);
   patch(box, [
     h(
       'form',
       { method: 'dialog', onsubmit: act },
       h('h2', { id: 'question' }, question.title),
-      h('p.effect', question.text),
-      question.reason &&
+      h('p.effect', possible ? question.text : 'This action is no longer available.'),
+      acts &&
+        question.reason &&
         h(
           'label',
           question.reason,
           h('input', { type: 'text', maxlength: 200, autocomplete: 'off' }),
         ),
-      question.command &&
-        (question.act
+      possible &&
+        question.command &&
+        (acts
           ? h('p.dim', 'Equivalent command: ', h('code', question.command))
           : command(question.command, 'The web UI cannot do this. Run it in a terminal:')),
-      h('div', { role: 'alert' }, refused && h('p.refused', badge('FAILED', refused))),
+      h('div', { role: 'alert' }, warning && h('p.refused', badge('FAILED', warning))),
       h(
         'div.answers',
         h(
           'button',
-          { type: 'button', autofocus: true, onclick: close },
-          question.act ? 'Cancel' : 'Close',
+          { type: 'button', autofocus: true, onclick: closeQuestion },
+          acts ? 'Cancel' : 'Close',
         ),
-        question.act &&
+        acts &&
           h(
             'button',
-            { type: 'submit', class: question.danger ? 'danger' : 'first', disabled: busy },
+            { type: 'submit', class: question.danger ? 'danger' : 'first', disabled },
             question.button,
           ),
       ),
@@ -109,8 +134,8 @@ function optionsOf({ command }) {
 
 /** @param {string} id of a rollout or a campaign @param {Api.Action} action @param {string} reason */
 function requestOf(id, action, reason) {
-  const { kind, member } = action;
-  const common = { id, ...(kind === 'ACTION_KIND_ABORT' && { reason }) };
+  const { kind, member, confirmation } = action;
+  const common = { id, confirmation, ...(kind === 'ACTION_KIND_ABORT' && { reason }) };
   if (action.call !== 'CampaignService/AskCampaign')
     return { ...common, ...(kind === 'ACTION_KIND_SKIP' && { skip: member }) };
   const request = `CAMPAIGN_REQUEST_${word('ActionKind', kind)}`;
@@ -130,7 +155,7 @@ export function rowButtons(id, actions) {
           {
             key: action.kind,
             'aria-label': labelOf(action),
-            onclick: () => put(id, `campaign ${id}`, action),
+            onclick: put(id, `campaign ${id}`, action),
           },
           labelOf({ ...action, member: '' }),
         ),
@@ -163,7 +188,7 @@ export function buttons(id, name, actions, awaited) {
           {
             key: labelOf(action),
             class: isAbort(action) ? 'danger' : action === primary && 'first',
-            onclick: () => put(id, name, action),
+            onclick: put(id, name, action),
           },
           labelOf(action),
         ),
@@ -187,23 +212,23 @@ export function approveButton({
   const name = rollout_id ? cluster : `campaign ${campaign_id}`;
   return h(
     'button.small.first',
-    { onclick: () => put(rollout_id || campaign_id, name, action) },
+    { onclick: put(rollout_id || campaign_id, name, action) },
     labelOf(action),
   );
 }
 
 /** @param {string} id @param {string} name @param {Api.Action} action @param {string} [label] */
 function put(id, name, action, label = labelOf(action)) {
-  ask({
+  return asks({
     title: `${label}: ${name}`,
     text: action.text,
     button: label,
     command: action.command,
+    confirmation: action.confirmation,
     danger: isAbort(action),
     reason: isAbort(action) ? 'Reason (saved in the event log)' : undefined,
     act: async (reason) => {
       await call(/** @type {keyof Api.Calls} */ (action.call), requestOf(id, action, reason));
-      page.reload();
     },
   });
 }
@@ -225,17 +250,23 @@ export const nextSteps = (steps) =>
   );
 
 /** A button for each next step of a paused rollout, in the controller's order. @param {Api.Rollout} rollout */
-export const stepButtons = ({ id, cluster, next_steps, actions }) =>
+export const stepButtons = ({ id, cluster, next_steps, actions, holds }) =>
   h(
     'div.actions.told',
     { role: 'group', 'aria-label': 'Next steps' },
     next_steps.map((step, i) => {
-      const button = stepLabel(step);
       const action = [step, ...actions].find((one) => one.call && one.purpose === step.purpose);
-      const onclick = () =>
-        action
-          ? put(id, cluster, action, button)
-          : ask({ title: `${button}: ${cluster}`, text: step.text, button, command: step.command });
+      const continues = !action && step.purpose === 'ACTION_PURPOSE_CONTINUE';
+      const campaign = continues && holds.find((hold) => hold.campaign)?.campaign;
+      const button = campaign ? 'Open the campaign' : stepLabel(step);
+      const question = {
+        title: `${button}: ${cluster}`,
+        text: step.text,
+        button,
+        command: step.command,
+      };
+      const asking = action ? put(id, cluster, action, button) : asks(question);
+      const onclick = campaign ? () => location.assign(link('campaign', campaign)) : asking;
       const look = isAbort(step) ? 'danger' : i === 0 && 'first';
       return [
         h('button', { key: button, class: look, onclick }, button),

@@ -1,9 +1,9 @@
 // Renders the controller's list of what needs attention. The browser never adds to it or hides part of it.
-import { approveButton, ask, nextSteps } from './ask.js';
+import { approveButton, asks, nextSteps } from './ask.js';
 import { h } from './dom.js';
 import { byName } from './lists.js';
-import { call, may, page } from './page.js';
-import { ago, command, folded, link } from './parts.js';
+import { call, may } from './page.js';
+import { ago, command, folded, link, screenAddress } from './parts.js';
 import { reasonOf } from './rollout.js';
 import { badge, signOf } from './signs.js';
 import { count, waitReason, word } from './words.js';
@@ -45,14 +45,13 @@ function clusterLinks(clusters) {
 
 /** @param {Api.AttentionItem} item */
 const dismiss = ({ subject, summary }) =>
-  ask({
+  asks({
     title: `Dismiss ${subject}`,
     text: `Removes “${summary}” from this list for all users and resolves its alerts. No cluster is changed.`,
     button: 'Dismiss',
     command: `drover dismiss ${subject}`,
     act: async () => {
       await call('AttentionService/DismissAttention', { subject });
-      page.reload();
     },
   });
 
@@ -114,7 +113,7 @@ function problemCard(problem, rollouts) {
         approveButton(one),
         one.dismissible &&
           may('AttentionService/DismissAttention') &&
-          h('button.small', { onclick: () => dismiss(one) }, 'Dismiss'),
+          h('button.small', { onclick: dismiss(one) }, 'Dismiss'),
       ]),
     ),
   );
@@ -151,7 +150,7 @@ export function clusterCounts({ clusters_by_health, clusters_by_version }) {
           .sort(order)
           .map((name) => {
             const href = link('clusters', by, name);
-            const chosen = href === location.hash;
+            const chosen = href === screenAddress();
             return h(
               'li',
               { key: name },

@@ -6,7 +6,7 @@ import { call, now } from './page.js';
 import { ago, filterLine, fits, link, section, table } from './parts.js';
 import { badge, rank, signOf, stands } from './signs.js';
 import { detailsOf, standingLabel, standingOf, waveGrid } from './waves.js';
-import { at, clock, count, roughly, span, waitReason, word } from './words.js';
+import { at, clock, count, person, roughly, span, waitReason, word } from './words.js';
 
 /** @param {Api.Campaign} campaign */
 const nameOf = (campaign) => campaign.cluster || campaign.selector || 'All clusters';
@@ -33,6 +33,10 @@ function stateOf(campaign) {
   return state === 'DONE' && doneOf(campaign) !== totalOf(campaign) ? 'INCOMPLETE' : state;
 }
 
+/** Its counts may have changed since it stopped. @param {Api.Campaign} campaign */
+const reasonOf = ({ state, reason }) =>
+  state === 'CAMPAIGN_STATE_STOPPED' ? `When it stopped: ${reason}` : reason;
+
 /** @param {Api.Campaign} campaign @param {Api.AttentionItem[]} items above it; they are not repeated */
 export const campaignCard = (campaign, items) =>
   h(
@@ -46,7 +50,7 @@ export const campaignCard = (campaign, items) =>
     ),
     h(
       'p',
-      (!items.some((item) => item.reason === campaign.reason) && campaign.reason) ||
+      (!items.some((item) => item.reason === campaign.reason) && reasonOf(campaign)) ||
         (campaign.ended_at
           ? ['finished ', ago(campaign.ended_at)]
           : `wave ${campaign.wave} of ${campaign.waves.length}`),
@@ -84,18 +88,9 @@ function noteOf({ reason, now, denied_by }) {
 
 /** @param {string} id @returns {import('./page.js').Screen} */
 export function campaignScreen(id) {
-  const filter = { text: '' };
   /** @type {Api.Campaign | undefined} */
   let campaign;
-  /** The stream sends the rows that changed. @type {Map<string, Api.CampaignCluster>} */
-  const clusters = new Map();
   const list = limited(30, 'clusters');
-  /** @param {Api.Campaign | undefined} newest */
-  const show = (newest) => {
-    if (!newest) return;
-    campaign = newest;
-    for (const cluster of newest.clusters) clusters.set(cluster.name, cluster);
-  };
   /** @param {Api.CampaignCluster[]} some */
   const rows = (some) =>
     table(
@@ -107,7 +102,10 @@ export function campaignScreen(id) {
           cluster.name,
           badge(standingOf(cluster), standingLabel(standingOf(cluster))),
           cluster.wave,
-          cluster.from_version,
+          [
+            cluster.from_version,
+            cluster.hop_version && h('small', `hop ${cluster.hops + 1}, to ${cluster.hop_version}`),
+          ],
           cluster.batches > 0 && `${cluster.batch} of ${cluster.batches}`,
           cluster.since && ago(cluster.since),
           !campaign?.ended_at && rowButtons(campaign?.id ?? id, cluster.actions),
@@ -120,22 +118,16 @@ export function campaignScreen(id) {
       campaign
         ? `${signOf(stateOf(campaign)).text} ${nameOf(campaign)} wave ${campaign.wave}/${campaign.waves.length}`
         : id,
-    again: 30,
-    load: async () => show((await call('CampaignService/GetCampaign', { id })).campaign),
-    follow: () => ({
-      call: 'CampaignService/WatchCampaign',
-      request: { id, since_sequence: campaign?.sequence ?? 0 },
-      take: (/** @type {Api.WatchCampaignResponse} */ message) => show(message.campaign),
-    }),
+    load: async () => {
+      campaign = (await call('CampaignService/GetCampaign', { id })).campaign;
+    },
     view: () => {
       if (!campaign) return '';
       const state = stateOf(campaign);
       const left = stands(state) ? 0 : span(campaign.expected_left);
-      const all = [...clusters.values()];
+      const all = campaign.clusters;
       const found = all
-        .filter((one) =>
-          fits(filter, one.name, standingLabel(standingOf(one)), one.reason, one.now),
-        )
+        .filter((one) => fits(one.name, standingLabel(standingOf(one)), one.reason, one.now))
         .sort(
           (a, b) =>
             rank(standingOf(a)) - rank(standingOf(b)) || a.wave - b.wave || byName(a.name, b.name),
@@ -154,7 +146,7 @@ export function campaignScreen(id) {
               campaign.started_at &&
                 clock((at(campaign.ended_at) || now()) - at(campaign.started_at)),
               left > 0 && `about ${roughly(left)} left`,
-              campaign.started_by && `started by ${campaign.started_by}`,
+              campaign.started_by && `started by ${person(campaign.started_by)}`,
             ]
               .filter(Boolean)
               .join(' · '),
@@ -163,7 +155,7 @@ export function campaignScreen(id) {
         h(
           'section',
           { class: `standing ${signOf(state).tone}`, 'aria-label': 'Status' },
-          campaign.reason && h('p.reason', campaign.reason),
+          campaign.reason && h('p.reason', reasonOf(campaign)),
           counts(campaign, all.map(standingOf)),
           buttons(campaign.id, nameOf(campaign), campaign.actions, stands(state)),
           commands(campaign.actions),
@@ -171,7 +163,7 @@ export function campaignScreen(id) {
         section('Waves', waveGrid(campaign, all)),
         section(
           campaign.host_action ? 'Hosts' : 'Clusters',
-          filterLine(filter, 'Filter by name, state or reason'),
+          filterLine('Filter by name, state or reason'),
           list(found, rows),
         ),
       ];

@@ -4,6 +4,8 @@ import { folded } from './parts.js';
 import { badge } from './signs.js';
 import { count, word } from './words.js';
 
+const MOST_SKIPPED = 3;
+
 /** @param {Api.CheckResult[]} checks @param {Api.Verdict} verdict */
 export const withVerdict = (checks, verdict) => checks.filter((check) => check.verdict === verdict);
 
@@ -32,9 +34,18 @@ export function checkList(checks) {
   const passed = withVerdict(checks, 'VERDICT_PASS');
   /** @type {Api.Verdict[]} */
   const first = ['VERDICT_BLOCK', 'VERDICT_WAIVED', 'VERDICT_WARN', 'VERDICT_NOT_CHECKED'];
-  const open = first.flatMap((verdict) => withVerdict(checks, verdict));
+  const failed = first.flatMap((verdict) => withVerdict(checks, verdict));
+  // One cause, such as an unreachable cluster, can keep dozens from running.
+  const skipped = failed.filter((one) => one.not_checked || one.verdict === 'VERDICT_NOT_CHECKED');
+  const hidden = skipped.slice(MOST_SKIPPED);
+  const open = failed.filter((check) => !hidden.includes(check));
   return [
     open.length > 0 && h('ul.checks', open.map(item)),
+    hidden.length > 0 &&
+      folded(
+        badge('NOT CHECKED', `${count(hidden.length, 'more check')} could not run`),
+        h('ul.checks', hidden.map(item)),
+      ),
     passed.length > 0 &&
       folded(
         badge('PASS', `${count(passed.length, 'check')} passed`),

@@ -12,6 +12,7 @@ import { h } from './dom.js';
 import { byName, limited } from './lists.js';
 import { logLink } from './log.js';
 import { rolloutCard } from './now.js';
+import { observed } from './observed.js';
 import { call, may, now, page, Refusal } from './page.js';
 import {
   ago,
@@ -24,6 +25,7 @@ import {
   table,
   verdictLine,
   verdictText,
+  withFilter,
 } from './parts.js';
 import { planGoal } from './plan.js';
 import { badge, rank } from './signs.js';
@@ -42,11 +44,19 @@ const groupsOf = ({ health, problem, version }) => ({
   version: /[ ,]/.test(version) ? 'mixed' : version || 'unknown',
 });
 
-/** The verdict, unless OpenSearch's color says more. @param {Api.Cluster} cluster */
+/** The verdict, if that is worse than OpenSearch's color. @param {Api.Cluster} cluster */
 const healthOf = (cluster) =>
-  cluster.verdict && cluster.verdict.state !== 'serving' && cluster.health !== 'red'
-    ? cluster.verdict.state
-    : (groupsOf(cluster).health ?? '');
+  [groupsOf(cluster).health ?? '', cluster.verdict?.state ?? 'serving'].sort(
+    (a, b) => rank(a) - rank(b),
+  )[0] ?? '';
+
+/** The word is always the one that the counts use. @param {Api.Cluster} cluster */
+const healthBadge = (cluster) => badge(healthOf(cluster), groupsOf(cluster).health);
+
+/** Changes with the rollouts, the items or the counts, whatever the order of their keys.
+ * @param {string[]} rollouts @param {Api.AttentionItem[]} items @param {...Record<string, number>} counts */
+const changesIn = (rollouts, items, ...counts) =>
+  String([rollouts, items.map((item) => item.subject), counts.flatMap(Object.entries).sort()]);
 
 /** @param {Api.Cluster} cluster */
 const order = (cluster) =>
@@ -64,7 +74,7 @@ const row = (one) => ({
   href: link('cluster', one.name),
   cells: [
     one.name,
-    badge(healthOf(one)),
+    healthBadge(one),
     one.version,
     one.newest_patch === undefined
       ? 'unknown'
@@ -82,44 +92,50 @@ const row = (one) => ({
 
 /** `by` and `group` select clusters: "health" and "red". @returns {import('./page.js').Screen} */
 export function clustersScreen(by = '', group = '') {
-  const filter = { text: '' };
   const list = limited(100, 'clusters');
-  /** @type {Api.Cluster[] | undefined} */
-  let clusters;
+  /** Until the clusters have answered. @type {Api.Cluster[] | undefined} */
+  let files;
   /** @type {Api.GetAttentionResponse | undefined} */
   let attention;
-  let checked = false;
+  const present = observed(async () => {
+    const { clusters } = await call('ClusterService/ListClusters', {});
+    return clusters.sort((a, b) => order(a) - order(b) || byName(a.name, b.name));
+  }, 60);
   return {
     title: () => 'Clusters',
-    again: 60,
     load: async () => {
-      // What the files say is there at once; then each cluster is asked.
-      attention ??= await loadAttention();
-      if (!by)
-        clusters ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters;
-      page.draw();
-      clusters = (await call('ClusterService/ListClusters', {})).clusters;
-      clusters.sort((a, b) => order(a) - order(b) || byName(a.name, b.name));
       attention = await loadAttention();
-      checked = true;
+      if (!by) files ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters;
+      const { rollouts } = await call('RolloutService/ListRollouts', { page_size: 1 });
+      const { items, clusters_by_health, clusters_by_version } = attention;
+      const states = rollouts.map((one) => one.id + one.state);
+      present.refresh(changesIn(states, items, clusters_by_health, clusters_by_version));
     },
-    view: () => [
+    view: (clusters = present.value ?? files) => [
       h(
         'header.title',
         h('h1', by ? `Clusters with ${by} “${group}”` : 'Clusters'),
-        !checked && h('p.dim', 'Checking…'),
+        present.note(),
       ),
       attention && clusterCounts(attention),
       clusters &&
         (clusters.length
           ? h(
               'section',
-              filterLine(filter, 'Filter by name, health, version or label'),
+              filterLine('Filter by name, health, version or label'),
               list(
                 clusters.filter(
                   (one) =>
                     (!by || groupsOf(one)[by] === group) &&
-                    fits(filter, one.name, one.version, healthOf(one), one.problem, one.labels),
+                    fits(
+                      one.name,
+                      groupsOf(one),
+                      one.version,
+                      healthOf(one),
+                      one.problem,
+                      one.labels,
+                      one.attention.map((item) => item.summary),
+                    ),
                 ),
                 (some) =>
                   table(
@@ -158,8 +174,7 @@ function nodeNote(health, problem, items) {
 
 /** @param {string} name @returns {import('./page.js').Screen} */
 export function clusterScreen(name) {
-  /** @type {Api.Cluster | undefined} */
-  let cluster;
+  const present = observed(() => call('ClusterService/GetCluster', { name }), 10);
   /** Its last ones. @type {Api.Rollout[]} */
   let rollouts = [];
   let older = false;
@@ -232,77 +247,100 @@ export function clusterScreen(name) {
     );
   return {
     title: () => name,
-    again: 60,
     load: async () => {
-      cluster = (await call('ClusterService/GetCluster', { name })).cluster;
       const listed = await call('RolloutService/ListRollouts', { cluster: name, page_size: 5 });
       [rollouts, older] = [listed.rollouts, Boolean(listed.next_page_token)];
       problems = (await loadAttention()).items.filter((item) => item.clusters.includes(name));
       seen = now();
+      present.refresh(
+        changesIn(
+          rollouts.map((one) => one.sequence),
+          problems,
+        ),
+      );
     },
-    view: () =>
-      cluster && [
-        h(
-          'header.title',
-          h('h1', cluster.name),
-          h('p.state', badge(healthOf(cluster))),
-          h('p.what', [cluster.version, labelWords(cluster.labels)].filter(Boolean).join(' · ')),
-        ),
-        verdictLine(cluster),
-        problems.length > 0 &&
-          attentionList(byCause(withoutLine(problems, verdictText(cluster))), rollouts),
-        cluster.problem &&
-          !problems.some((item) => item.reason.endsWith(cluster?.problem ?? '')) &&
-          h('p', badge('FAILED', cluster.problem)),
-        section(
-          'Nodes',
-          table(
-            ['NODE', 'ROLES', 'HOST', 'SERVICE', 'VERSION', ''],
-            cluster.members.map(
-              ({ member, roles, version, image, problem, health, elected_manager }) => ({
-                key: `${member?.host}/${member?.project}/${member?.service}`,
-                cells: [
-                  memberName(member),
-                  roleWords(roles),
-                  h('a', { href: link('host', member?.host ?? '') }, member?.host),
-                  logLink(member, `${member?.project}/${member?.service}`),
-                  version || tag(image),
-                  elected_manager && 'elected manager',
-                ],
-                note: nodeNote(health, problem, problems),
-              }),
-            ),
-          ),
-        ),
-        cluster.drift.map((line) => h('p', badge('WARN', line))),
-        cluster.windows.length > 0 &&
-          section(
-            'Maintenance windows',
-            cluster.windows.map((window) => h('p', window)),
-          ),
-        !cluster.active_rollout &&
-          (may('RolloutService/CreatePlan') || may('ClusterService/CheckCluster')) &&
-          section('Upgrade or restart', plans()),
-        checks && section('Checks', checkList(checks)),
-        rollouts.length > 0 &&
-          section(
-            'Rollouts',
+    view: (cluster = present.value?.cluster) =>
+      !cluster
+        ? present.note()
+        : [
             h(
-              'ul.cards',
-              rollouts.map((rollout) => rolloutCard(rollout, seen, problems)),
-            ),
-            older &&
+              'header.title',
+              h('h1', cluster.name),
+              h('p.state', healthBadge(cluster)),
               h(
-                'p.more',
-                h('a', { href: link('rollouts', '', name) }, 'Older rollouts of this cluster'),
+                'p.what',
+                [cluster.version, labelWords(cluster.labels)].filter(Boolean).join(' · '),
               ),
-          ),
-        facts([
-          ['endpoints', cluster.endpoints.join(', ')],
-          ['repository', cluster.repository],
-          ['pinned to', cluster.stay],
-          ['file applied', ago(cluster.applied_at)],
-        ]),
-      ],
+              present.note(),
+            ),
+            verdictLine(cluster),
+            problems.length > 0 &&
+              attentionList(byCause(withoutLine(problems, verdictText(cluster))), rollouts),
+            cluster.problem &&
+              !problems.some((item) => item.reason.endsWith(cluster?.problem ?? '')) &&
+              h('p', badge('FAILED', cluster.problem)),
+            section(
+              'Nodes',
+              table(
+                ['NODE', 'ROLES', 'HOST', 'SERVICE', 'VERSION', ''],
+                cluster.members.map(
+                  ({
+                    member,
+                    roles,
+                    version,
+                    image,
+                    problem,
+                    health,
+                    elected_manager,
+                    cordoned,
+                  }) => ({
+                    key: `${member?.host}/${member?.project}/${member?.service}`,
+                    cells: [
+                      memberName(member),
+                      roleWords(roles),
+                      [
+                        h('a', { href: link('host', member?.host ?? '') }, member?.host),
+                        cordoned && [' ', badge('cordoned')],
+                      ],
+                      logLink(member, `${member?.project}/${member?.service}`),
+                      version || tag(image),
+                      elected_manager && 'elected manager',
+                    ],
+                    note: nodeNote(health, problem, problems),
+                  }),
+                ),
+              ),
+            ),
+            cluster.drift.map((line) => h('p', badge('WARN', line))),
+            cluster.windows.length > 0 &&
+              section(
+                'Maintenance windows',
+                cluster.windows.map((window) => h('p', window)),
+              ),
+            !cluster.active_rollout &&
+              (may('RolloutService/CreatePlan') || may('ClusterService/CheckCluster')) &&
+              section('Upgrade or restart', plans()),
+            checks && section('Checks', checkList(checks)),
+            rollouts.length > 0 &&
+              section(
+                'Rollouts',
+                h(
+                  'ul.cards',
+                  rollouts.map((rollout) => rolloutCard(rollout, seen, problems)),
+                ),
+                older &&
+                  h(
+                    'p.more',
+                    h('a', { href: link('rollouts', '', name) }, 'Older rollouts of this cluster'),
+                  ),
+              ),
+            facts([
+              ['endpoints', cluster.endpoints.join(', ')],
+              ['repository', cluster.repository],
+              ['pinned to', cluster.stay],
+              ['file applied', ago(cluster.applied_at)],
+            ]),
+            h('p', h('a', { href: withFilter(link('events'), name) }, 'Events of this cluster')),
+          ],
   };
 }

@@ -1,7 +1,7 @@
 // The drain of a host: its state, what it holds, and how to end it.
-import { ask } from './ask.js';
+import { asks } from './ask.js';
 import { h } from './dom.js';
-import { call, may, now, page } from './page.js';
+import { call, may, now } from './page.js';
 import { ago, command, facts, link, section } from './parts.js';
 import { moment } from './words.js';
 
@@ -34,17 +34,15 @@ export const undrainButton = ({ host, state, by }) =>
   h(
     'button',
     {
-      onclick: () =>
-        ask({
-          title: `Undrain ${host}`,
-          text: `Drover will start the nodes on this host. Make sure that ${by} has finished working on it.`,
-          button: 'Undrain',
-          command: `drover host undrain ${host}`,
-          act: async () => {
-            await call('FleetService/UndrainHost', { host });
-            page.reload();
-          },
-        }),
+      onclick: asks({
+        title: `Undrain ${host}`,
+        text: `Drover will start the nodes on this host. Make sure that ${by} has finished working on it.`,
+        button: 'Undrain',
+        command: `drover host undrain ${host}`,
+        act: async () => {
+          await call('FleetService/UndrainHost', { host });
+        },
+      }),
     },
     'Undrain',
   );

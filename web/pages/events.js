@@ -3,7 +3,7 @@ import { h } from './dom.js';
 import { more } from './lists.js';
 import { call, now } from './page.js';
 import { filterLine, fits, link } from './parts.js';
-import { at, moment } from './words.js';
+import { at, moment, person } from './words.js';
 
 const PAGE = 200;
 const MOST = 2000; // kept
@@ -44,6 +44,9 @@ export const eventList = (events, mixed = true) =>
           'span',
           !event.text.startsWith(who(event)) && h('b', who(event), ': '),
           event.text || event.kind,
+          event.fields.by &&
+            !event.text.includes(event.fields.by) &&
+            h('small', ` by ${person(event.fields.by)}`),
           event.member && event.host && h('small', ` ${event.host}`),
         ),
       ),
@@ -55,7 +58,6 @@ const newest = (rollouts) => Math.max(0, ...rollouts.map((rollout) => Number(rol
 
 /** @param {string} [rollout] its id; none: all @returns {import('./page.js').Screen} */
 export function eventsScreen(rollout = '') {
-  const filter = { text: '' };
   /** Oldest first. @type {Api.Event[]} */
   let events = [];
   let from = -1; // events after this one were asked for
@@ -71,7 +73,8 @@ export function eventsScreen(rollout = '') {
       });
       found.push(...page.events.filter((event) => Number(event.sequence) <= until));
       next = Number(page.next_sequence);
-      cut = page.more && found.length < MOST;
+      cut = page.more;
+      found.splice(0, found.length - MOST - 1);
     }
     return found;
   };
@@ -85,31 +88,31 @@ export function eventsScreen(rollout = '') {
   return {
     title: () => 'Events',
     load: async () => {
-      if (from >= 0) return;
-      const { rollouts } = await call('RolloutService/ListRollouts', {});
-      from = rollout ? 0 : Math.max(0, newest(rollouts) - PAGE);
-      events = await between(from, Number.POSITIVE_INFINITY);
+      if (from < 0) {
+        const { rollouts } = await call('RolloutService/ListRollouts', {});
+        from = rollout ? 0 : Math.max(0, newest(rollouts) - PAGE);
+      }
+      const added = await between(
+        Number(events.at(-1)?.sequence ?? from),
+        Number.POSITIVE_INFINITY,
+      );
+      events.push(...added);
+      if (added.length > 0 && events.length > MOST)
+        from = Number(events.splice(0, events.length - MOST).at(-1)?.sequence);
     },
-    follow: () => ({
-      call: 'EventService/WatchEvents',
-      request: { rollout_id: rollout, since_sequence: events.at(-1)?.sequence ?? from },
-      take: (/** @type {Api.WatchEventsResponse} */ { event }) => {
-        if (event) events.push(event);
-        if (events.length > MOST) from = Number(events.shift()?.sequence);
-      },
-    }),
     view: () => [
       h('header.title', h('h1', rollout ? `Events of ${rollout}` : 'Events')),
-      filterLine(filter, 'Filter by cluster, host, node or text'),
+      filterLine('Filter by cluster, host, node or text'),
       eventList(
         events
           .filter((event) =>
             fits(
-              filter,
               event.cluster,
               event.host,
               event.member,
               event.kind,
+              event.fields.by ?? '',
+              event.fields.cluster ?? '',
               event.text,
               event.rollout_id,
             ),

@@ -1,10 +1,11 @@
 // The fleet's hosts; one of them with its projects, its policy, and cordon.
-import { ask } from './ask.js';
+import { asks } from './ask.js';
+import { attentionList, byCause, loadAttention } from './attention.js';
 import { h } from './dom.js';
 import { drainNote, drainSection, drainWord, undrainButton } from './drain.js';
 import { byName, limited } from './lists.js';
 import { logLink } from './log.js';
-import { call, collect, may, now, page } from './page.js';
+import { call, collect, may, now } from './page.js';
 import { ago, command, facts, filterLine, fits, link, section, table } from './parts.js';
 import { badge, rank } from './signs.js';
 import { at, bytes, count, roughly, span, took } from './words.js';
@@ -66,13 +67,11 @@ const disk = (host) =>
 
 /** @returns {import('./page.js').Screen} */
 export function hostsScreen() {
-  const filter = { text: '' };
   /** @type {Api.Host[] | undefined} */
   let hosts;
   const list = limited(100, 'hosts');
   return {
     title: () => 'Hosts',
-    again: 10,
     load: async () => {
       hosts = (await loadHosts()).sort((a, b) => order(a) - order(b) || byName(a.name, b.name));
     },
@@ -82,13 +81,13 @@ export function hostsScreen() {
         hosts.length
           ? h(
               'section',
-              filterLine(filter, 'Filter by name, state or project'),
+              filterLine('Filter by name, state or project'),
               list(
                 hosts.filter((host) =>
                   fits(
-                    filter,
                     host.name,
                     stateWord(host),
+                    host.connected || host.revoked ? '' : 'lost',
                     host.cordoned ? 'cordoned' : '',
                     host.drain ? drainWord(host.drain) : '',
                     host.engine_error,
@@ -116,19 +115,17 @@ function cordon(host) {
     h(
       'button',
       {
-        onclick: () =>
-          ask({
-            title: `${verb} ${host.name}`,
-            text: host.cordoned
-              ? 'Drover will send operations to this host again.'
-              : 'Drover will send no new operations to this host until you uncordon it. Its containers keep running.',
-            button: verb,
-            command: `drover host ${verb.toLowerCase()} ${host.name}`,
-            act: async () => {
-              await call(name, { host: host.name });
-              page.reload();
-            },
-          }),
+        onclick: asks({
+          title: `${verb} ${host.name}`,
+          text: host.cordoned
+            ? 'Drover will send operations to this host again.'
+            : 'Drover will send no new operations to this host until you uncordon it. Its containers keep running.',
+          button: verb,
+          command: `drover host ${verb.toLowerCase()} ${host.name}`,
+          act: async () => {
+            await call(name, { host: host.name });
+          },
+        }),
       },
       verb,
     )
@@ -139,11 +136,13 @@ function cordon(host) {
 export function hostScreen(name) {
   /** @type {Api.Host | undefined} */
   let host;
+  /** @type {Api.AttentionItem[]} */
+  let problems = [];
   return {
     title: () => name,
-    again: 15,
     load: async () => {
       host = (await call('FleetService/GetHost', { host: name })).host;
+      problems = (await loadAttention()).items.filter((item) => item.host === host?.name);
     },
     view: () => {
       if (!host) return '';
@@ -160,6 +159,7 @@ export function hostScreen(name) {
               : ['last seen ', ago(host.last_seen)],
           ),
         ),
+        problems.length > 0 && attentionList(byCause(problems), []),
         host.engine_error && h('p', badge('FAILED', host.engine_error)),
         host.protocol_mismatch && h('p', badge('WARN', host.protocol_mismatch)),
         h('div.actions', host.drain && undrainButton(host.drain), cordon(host)),

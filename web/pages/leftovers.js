@@ -1,5 +1,6 @@
 // What rollouts left behind. Removing it is for good, so it is typed.
 import { h } from './dom.js';
+import { observed } from './observed.js';
 import { call } from './page.js';
 import { ago, command, folded, link, section, table } from './parts.js';
 import { badge } from './signs.js';
@@ -29,21 +30,20 @@ const removal = (leftover) =>
 
 /** @returns {import('./page.js').Screen} */
 export function leftoversScreen() {
-  /** @type {Api.ListLeftoversResponse | undefined} */
-  let found;
+  const listing = observed(() => call('FleetService/ListLeftovers', {}), 120);
   return {
     title: () => 'Retained backups',
-    load: async () => {
-      found = await call('FleetService/ListLeftovers', {});
-    },
+    load: async () => void listing.refresh(),
     view: () => {
-      if (!found) return '';
+      const found = listing.value;
+      if (!found) return listing.note();
       const total = found.leftovers.reduce((sum, leftover) => sum + Number(leftover.bytes ?? 0), 0);
       return [
         h(
           'header.title',
           h('h1', 'Retained backups'),
           total > 0 && h('p.what', `${bytes(String(total))} on hosts`),
+          listing.note(),
         ),
         found.leftovers.length
           ? table(

@@ -1,5 +1,6 @@
 // The end of a container's log, as far as one's role may see it.
 import { h } from './dom.js';
+import { observed } from './observed.js';
 import { collect, may } from './page.js';
 import { command, link } from './parts.js';
 import { quoted } from './words.js';
@@ -14,17 +15,17 @@ export const logLink = (member, text) =>
 
 /** @param {string} host @param {string} project @param {string} service @returns {import('./page.js').Screen} */
 export function logScreen(host, project, service) {
-  /** @type {string[] | undefined} */
-  let lines;
+  const log = observed(
+    () => collect('FleetService/TailLog', { host, project, service, lines: LINES }),
+    5,
+  );
   return {
     title: () => `Log · ${service}`,
-    again: 5,
-    load: async () => {
-      const parts = await collect('FleetService/TailLog', { host, project, service, lines: LINES });
-      lines = parts.flatMap((part) => part.lines);
-    },
-    view: () =>
-      lines && [
+    load: async () => void log.refresh(),
+    view: () => {
+      const lines = log.value?.flatMap((part) => part.lines);
+      if (!lines) return log.note();
+      return [
         h(
           'header.title',
           h('h1', `${project}/${service}`),
@@ -33,12 +34,14 @@ export function logScreen(host, project, service) {
             `Last ${lines.length} log lines, on `,
             h('a', { href: link('host', host) }, host),
           ),
+          log.note(),
         ),
         h('pre.log', lines.join('\n') || 'The log is empty.'),
         command(
           `drover logs ${quoted([host, project, service].join('/'))} --follow`,
           'To follow the log:',
         ),
-      ],
+      ];
+    },
   };
 }

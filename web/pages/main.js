@@ -1,15 +1,15 @@
 // Begins the page: who is there, which screen the address names, the frame around it, and its clock.
+import { closeQuestion, drawQuestion } from './ask.js';
 import { campaignScreen } from './campaign.js';
 import { clusterScreen, clustersScreen } from './clusters.js';
 import { h, patch } from './dom.js';
 import { eventsScreen } from './events.js';
-import { follow } from './follow.js';
 import { hostScreen, hostsScreen } from './hosts.js';
 import { leftoversScreen } from './leftovers.js';
 import { logScreen } from './log.js';
 import { nowScreen } from './now.js';
-import { now, page, Refusal, signIn, signOut, whoAmI } from './page.js';
-import { command, link } from './parts.js';
+import { ageOf, LIVE, now, page, Refusal, signIn, signOut, whoAmI } from './page.js';
+import { command, link, screenAddress } from './parts.js';
 import { planScreen } from './plan.js';
 import { rolloutScreen } from './rollout.js';
 import { rolloutsScreen } from './rollouts.js';
@@ -43,15 +43,20 @@ const MENU = [
 ];
 const NO_COOKIE =
   'The link was accepted, but your browser did not keep the session cookie. Use HTTPS and allow cookies for this site. Over plain HTTP, only localhost addresses work, and Safari may reject those too.';
-const HEARTBEAT = 20_000;
+// Milliseconds.
+const INTERVAL = 1000;
+const WARNING_AGE = 10_000;
 
 /** @type {Screen | undefined} */
 let screen;
-/** Ends the screen's stream; undefined while it has none. @type {(() => void) | undefined} */
-let endFollow;
+/** Counts the opened addresses. */
+let visit = 0;
 let refused = '';
-let loaded = 0;
-let heard = 0;
+let signOutProblem = '';
+/** When the screen's data were requested; 0 before it has any. */
+let asOf = 0;
+let loading = false;
+let nextLoad = 0;
 let waiting = 0;
 let menuOpen = false;
 /** Of a link that signs in: what stands behind its #, with the screen that it leads to: CODE/rollout/7f3c. */
@@ -59,28 +64,34 @@ let code = '';
 /** Of the server, when this page began. @type {string | undefined} */
 let version;
 
-/** Asks for a screen's data; its stream begins where they end. @param {Screen} of */
-async function load(of) {
-  loaded = Number.POSITIVE_INFINITY; // no periodic refresh while this one runs
+/** @param {number} ms */
+function loadAfter(ms) {
+  clearTimeout(nextLoad);
+  nextLoad = window.setTimeout(load, ms);
+  page.draw();
+}
+
+/** Asks who is there, and for the screen's data. Each call schedules the next one. */
+async function load() {
+  if (loading || code) return;
+  const [began, current] = [Date.now(), visit];
+  loading = true;
   try {
-    await of.load();
-    if (of !== screen) return;
-    refused = '';
-    const stream = of.follow?.();
-    if (stream && !endFollow) {
-      endFollow = follow(stream.call, stream.request, (message) => {
-        stream.take(message);
-        page.draw();
-      });
+    if ((await whoAmI()) && !page.lost && current === visit) {
+      await (screen ? screen.load() : open());
+      if (current === visit) [refused, asOf] = ['', began];
+      setTimeout(page.draw, began + LIVE - Date.now());
     }
   } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
-    // What is shown already stays, and the frame says that it is old.
-    if (of === screen && !page.lost) refused = error.message;
-  } finally {
-    if (of === screen) loaded = Date.now();
+    // What is shown stays, and the frame says how old it is.
+    if (!(error instanceof Refusal)) reportError(error);
+    else if (current === visit && !page.lost) refused = error.message;
   }
-  page.draw();
+  if (current !== visit) return;
+  loading = false;
+  // A slow controller gets as long a pause as it has worked. A hidden tab only keeps its title true.
+  const took = Date.now() - began;
+  loadAfter(Math.max(took, INTERVAL * (document.hidden ? 60 : page.me ? 1 : 4) - took));
 }
 
 /** Of "/host/h%201" what stands behind the first /. @param {string} address */
@@ -94,32 +105,32 @@ function partsOf(address) {
 
 /** Opens the screen that the address names. */
 async function open() {
-  const hash = location.hash.slice(1);
-  endFollow?.();
-  endFollow = undefined;
-  menuOpen = false;
-  screen = undefined;
-  refused = '';
+  const hash = screenAddress().slice(1);
+  closeQuestion();
+  visit++;
+  [screen, menuOpen, loading, asOf, refused, signOutProblem] = [undefined, false, false, 0, '', ''];
   const link = hash && !hash.startsWith('/') ? hash : '';
-  if (link !== code) signing.refused = '';
+  if (link !== code) [signing.refused, signing.spent] = ['', false];
   code = link;
-  if (code || !page.me) return page.draw();
+  if (code || !page.me) return loadAfter(4 * INTERVAL);
   // The server was upgraded since this page began.
   version ??= page.me.version;
   if (page.me.version !== version) return location.reload();
   const [name = '', ...parts] = partsOf(hash);
-  screen = (SCREENS[name] ?? nowScreen)(...parts);
+  screen = ((Object.hasOwn(SCREENS, name) && SCREENS[name]) || nowScreen)(...parts);
   scrollTo(0, 0);
   draw();
   // The keyboard and a screen reader go on at what is new.
   document.querySelector('main')?.focus({ preventScroll: true });
-  return load(screen);
+  return load();
 }
 
 const signing = {
   busy: false,
   noCookie: false,
   refused: '',
+  /** Whether the server has refused the link, rather than failed to check it. */
+  spent: false,
   async start() {
     signing.busy = true;
     page.draw();
@@ -132,6 +143,7 @@ const signing = {
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       signing.refused = error.message;
+      signing.spent = error.status >= 400 && error.status < 429;
     }
     signing.busy = false;
     await open();
@@ -140,9 +152,12 @@ const signing = {
 
 /** Whether the address is that part of the menu, or one thing of it. @param {string} name */
 const isAt = (name) => {
-  const at = location.hash.split('/')[1] ?? '';
+  const at = screenAddress().split('/')[1] ?? '';
   return at ? name.startsWith(at === 'campaign' ? 'rollout' : at) : !name;
 };
+
+/** @param {string} text */
+const refusal = (text) => text && h('p.refused', { role: 'alert' }, badge('FAILED', text));
 
 const frame = {
   // A button spends the link, as chat and mail programs open links by themselves.
@@ -151,11 +166,9 @@ const frame = {
       'main.door',
       h('img', { src: 'icon.svg', alt: '', width: 40, height: 40 }),
       h('h1', 'Drover'),
-      signing.refused
-        ? [
-            h('p.refused', { role: 'alert' }, badge('FAILED', signing.refused)),
-            command('drover web login', 'Run this to get a new link:'),
-          ]
+      refusal(signing.refused),
+      signing.spent
+        ? command('drover web login', 'Run this to get a new link:')
         : [
             h('p', 'This sign-in link can be used once.'),
             h(
@@ -164,19 +177,40 @@ const frame = {
               'Sign in',
             ),
           ],
+      page.me &&
+        h(
+          'p',
+          h(
+            'a',
+            { href: `#/${code.split('/').slice(1).join('/')}` },
+            `Continue as ${page.me.name}`,
+          ),
+        ),
     ),
   signedOut: () =>
     h(
       'main.door',
       h('img', { src: 'icon.svg', alt: '', width: 40, height: 40 }),
       h('h1', 'Drover'),
-      signing.noCookie && h('p.refused', { role: 'alert' }, badge('FAILED', NO_COOKIE)),
+      refusal(signing.noCookie ? NO_COOKIE : signOutProblem),
       page.lost || page.denied
         ? h('p', { role: 'status' }, badge('FAILED', capitalized(page.lost || page.denied)))
         : command('drover web login', 'You are not signed in. Run this to get a sign-in link:'),
     ),
-  old: () =>
-    `${capitalized(page.lost)}. Showing data from ${moment(new Date(page.lostAt).toISOString(), now())}, ${roughly(now() - page.lostAt)} ago.`,
+  age() {
+    if (page.lost) return badge('disconnected', 'no connection');
+    if (!asOf) return !refused && badge('PENDING', 'loading');
+    return ageOf(asOf) ? badge('WARN', `${ageOf(asOf)} old`) : badge('connected', 'live');
+  },
+  old: () => [
+    h(
+      'span',
+      { role: 'status' },
+      `${capitalized(page.lost || 'this screen is not being updated')}. `,
+    ),
+    asOf > 0 &&
+      `Showing data from ${moment(new Date(asOf + page.offset).toISOString(), now())}, ${roughly(Date.now() - asOf)} ago.`,
+  ],
   /** @param {import('./page.js').Me} me */
   top: (me) =>
     h(
@@ -208,18 +242,20 @@ const frame = {
           h('button', { class: 'plain', onclick: leave }, 'Sign out'),
         ),
       ),
-      h(
-        'span.link',
-        { role: 'status' },
-        page.lost ? badge('disconnected', 'no connection') : badge('connected', 'live'),
-      ),
+      h('span.link', frame.age()),
     ),
 };
 
 async function leave() {
-  await signOut();
-  page.me = null;
-  await open();
+  try {
+    await signOut();
+    page.me = null;
+    await open();
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    signOutProblem = `Signing out has failed: ${error.message}.`;
+    page.draw();
+  }
 }
 
 function draw() {
@@ -227,42 +263,33 @@ function draw() {
   const { me } = page;
   const root = /** @type {Element} */ (document.getElementById('page'));
   document.title = [me && screen?.title(), 'Drover'].filter(Boolean).join(' · ');
-  if (code || !me) return patch(root, [code ? frame.signIn() : frame.signedOut()]);
-  return patch(root, [
-    frame.top(me),
-    page.lostAt > 0 && h('p.old', badge('disconnected', frame.old())),
-    h(
-      'main',
-      { class: page.lostAt ? 'dimmed' : '', key: location.hash, tabindex: -1 },
-      refused ? h('p.refused', { role: 'alert' }, badge('FAILED', refused)) : screen?.view(),
-    ),
-  ]);
-}
-
-/** Once a second: waits are counted on, the connection is felt for, and what has no stream is asked for again. */
-function tick() {
-  const time = Date.now();
-  if (time - heard > (page.lost || !page.me ? HEARTBEAT / 5 : HEARTBEAT)) {
-    heard = time;
-    const before = page.me;
-    whoAmI().then((me) => {
-      if (me && !before && !code) open();
-    });
-  }
-  // A hidden tab has no stream; its title stays true all the same.
-  const again = document.hidden ? 60 : screen?.again;
-  if (screen && again && time - loaded > again * 1000) load(screen);
-  if (!document.hidden) page.draw();
+  const isOld = page.lost || (asOf > 0 && Date.now() - asOf > WARNING_AGE);
+  patch(
+    root,
+    code || !me
+      ? [code ? frame.signIn() : frame.signedOut()]
+      : [
+          frame.top(me),
+          isOld && h('p.old', badge('disconnected', frame.old())),
+          refusal(signOutProblem),
+          h(
+            'main',
+            { class: isOld ? 'dimmed' : '', key: String(visit), tabindex: -1 },
+            refusal(refused),
+            screen?.view(),
+          ),
+        ],
+  );
+  drawQuestion();
 }
 
 page.draw = () => {
   if (!waiting) waiting = window.setTimeout(draw, 0);
 };
-page.reload = () => {
-  if (screen) load(screen);
-};
+page.reload = load;
 addEventListener('hashchange', open);
-setInterval(tick, 1000);
-heard = Date.now();
+document.addEventListener('visibilitychange', () => loadAfter(0));
+// Waits and ages are counted on.
+setInterval(() => document.hidden || page.draw(), INTERVAL / 2);
 await whoAmI();
 await open();

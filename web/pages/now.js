@@ -4,6 +4,7 @@ import { campaignCard } from './campaign.js';
 import { h } from './dom.js';
 import { hostCounts, loadHosts } from './hosts.js';
 import { limited, paged } from './lists.js';
+import { observed } from './observed.js';
 import { call, now, page } from './page.js';
 import { ago, command, link, section } from './parts.js';
 import { availability, failureText, progress, reasonOf, stateOf, waits } from './rollout.js';
@@ -11,7 +12,6 @@ import { badge, signOf } from './signs.js';
 import { at, brief, count, memberName, purpose, roughly, waitReason } from './words.js';
 
 const RECENT = 5; // rollouts
-const HOSTS_INTERVAL = 20_000; // milliseconds; the list can be large
 
 /** @param {Api.Rollout} rollout */
 export function summary(rollout) {
@@ -83,10 +83,8 @@ export function nowScreen() {
   const [problemList, openList] = [limited(20, 'items'), limited(12, 'open rollouts')];
   /** @type {Api.GetAttentionResponse | undefined} */
   let attention;
-  /** @type {Api.Host[]} */
-  let hosts = [];
+  const hostList = observed(loadHosts, 0); // it can be large
   let seen = 0;
-  let hostsSeen = 0;
   /** @param {Api.Campaign[]} some */
   const campaignCards = (some) =>
     h(
@@ -101,18 +99,14 @@ export function nowScreen() {
     );
   return {
     title: () => (attention?.total ? `(${byCause(attention.items).length}) Overview` : 'Overview'),
-    // Polled, because health and expiry dates change without an event.
-    again: 4,
     load: async () => {
-      const before = attention?.total;
+      hostList.refresh();
       [attention] = await Promise.all([loadAttention(), rollouts.load(), campaigns.load()]);
-      if (attention?.total !== before || Date.now() - hostsSeen > HOSTS_INTERVAL) {
-        [hosts, hostsSeen] = [await loadHosts(), Date.now()];
-      }
       seen = now();
     },
     view: () => {
-      if (!seen) return '';
+      const hosts = hostList.value;
+      if (!seen || !hosts) return hostList.note();
       if (!hosts.length && !rollouts.items.length && !attention?.total) return nothing();
       const [open, finished] = openAndFinished(rollouts.items);
       const [openCampaigns, finishedCampaigns] = openAndFinished(campaigns.items);
@@ -121,6 +115,7 @@ export function nowScreen() {
           'header.title',
           h('h1', headline(attention)),
           h('p.what', h('a', { href: link('hosts') }, hostCounts(hosts))),
+          hostList.note(),
         ),
         attention &&
           attention.items.length > 0 &&

@@ -1,12 +1,11 @@
 // What all screens share: who looks, the controller's clock, whether the connection holds, and the calls.
+import { roughly } from './words.js';
 
 /** @typedef {{name: string, role: Api.Role, fleet: string, now: string, calls: string[], version: string}} Me */
 /** @typedef {import('./dom.js').Content} Content */
 /**
- * One screen. `load` asks for what it shows, again after each break of the connection, and each `again` seconds.
- * `follow` opens its one stream: a browser has six connections to a page.
- * @typedef {{title: () => string, view: () => Content, load: () => Promise<void>, again?: number,
- *   follow?: () => {call: keyof Api.Calls, request: Record<string, any>, take: (message: any) => void}}} Screen
+ * One screen. `load` asks the controller for what it shows. It is called about once a second, and never twice at a time.
+ * @typedef {{title: () => string, view: () => Content, load: () => Promise<void>}} Screen
  */
 
 export const page = {
@@ -14,9 +13,7 @@ export const page = {
   me: null,
   /** The controller's clock less the browser's, in milliseconds. */
   offset: 0,
-  /** Since when there is no connection, by the controller's clock; 0 while there is one. */
-  lostAt: 0,
-  /** What is wrong with it. */
+  /** What is wrong with the connection. */
   lost: '',
   /** Why the server refuses this user, if signing in again would not help. */
   denied: '',
@@ -28,6 +25,12 @@ export const page = {
 
 /** The controller's time, in milliseconds. */
 export const now = () => Date.now() + page.offset;
+
+/** Milliseconds for which data count as live. */
+export const LIVE = 2000;
+
+/** The age of data that were requested at that time of the browser's; empty while they are live. @param {number} asOf */
+export const ageOf = (asOf) => (Date.now() - asOf < LIVE ? '' : roughly(Date.now() - asOf));
 
 /** @param {string} call "RolloutService/PauseRollout" */
 export const may = (call) => page.me?.calls.includes(call) ?? false;
@@ -43,16 +46,6 @@ export class Refusal extends Error {
   }
 }
 
-/** Notes that the connection holds, or what is wrong with it. @param {string} why */
-export function connection(why) {
-  const before = page.lost;
-  page.lost = why;
-  if (!why) page.lostAt = 0;
-  else if (!page.lostAt) page.lostAt = now();
-  if (why !== before) page.draw();
-  if (before && !why) page.reload();
-}
-
 /**
  * @param {string} path below api/v1/
  * @param {object} [request] sent by POST; none: GET
@@ -66,14 +59,15 @@ async function ask(path, request) {
   let text = '';
   try {
     // Preparing a plan may look at a cluster for two minutes.
-    answer = await fetch(`api/v1/${path}`, { signal: AbortSignal.timeout(130_000), ...options });
+    const signal = AbortSignal.timeout(path === 'me' || path === 'sign-out' ? 15_000 : 130_000);
+    answer = await fetch(`api/v1/${path}`, { signal, ...options });
     text = await answer.text();
   } catch {
-    connection('drover-web is unreachable');
-    throw new Refusal(0, '', 'drover-web is unreachable');
+    page.lost = 'drover-web is unreachable';
+    throw new Refusal(0, '', page.lost);
   }
   if (answer.ok) {
-    if (path === 'me') connection('');
+    if (path === 'me') page.lost = '';
     return text;
   }
   /** @type {{code?: string, message?: string, detail?: Partial<Api.ErrorDetail>}} */
@@ -86,7 +80,7 @@ async function ask(path, request) {
   const message = error.message || `the server returned HTTP ${answer.status}`;
   // A 503 can also be about one cluster or host, so only `me` decides whether the connection is lost.
   if (path === 'me')
-    connection(answer.status >= 500 || (page.me && answer.status === 403) ? message : '');
+    page.lost = answer.status >= 500 || (page.me && answer.status === 403) ? message : '';
   else if (answer.status === 503 || answer.status === 502) await whoAmI();
   if (answer.status === 401) page.me = null;
   page.draw();

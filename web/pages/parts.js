@@ -144,26 +144,32 @@ export const facts = (facts) =>
 /** A part that is closed until somebody wants it. @param {Content} title @param {...Content} contents */
 export const folded = (title, ...contents) => h('details', h('summary', title), ...contents);
 
-/**
- * One line that narrows a table: all its words have to be in a row.
- * @param {{text: string}} filter
- * @param {string} label
- */
-export const filterLine = (filter, label) =>
+/** The address without its filter. */
+export const screenAddress = () => location.hash.split('?')[0] ?? '';
+
+const filterText = () => new URLSearchParams(location.hash.split('?')[1]).get('filter') ?? '';
+
+/** @param {string} address @param {string} [filter] */
+export const withFilter = (address, filter = filterText()) =>
+  filter ? `${address}?${new URLSearchParams({ filter })}` : address;
+
+/** One line that narrows a table. Its text is part of the address. @param {string} label */
+export const filterLine = (label) =>
   h('input', {
     type: 'search',
     class: 'filter',
     placeholder: label,
     'aria-label': label,
     autocomplete: 'off',
-    oninput: (/** @type {InputEvent} */ event) => {
-      filter.text = /** @type {HTMLInputElement} */ (event.target).value;
+    value: filterText(),
+    oninput: (/** @type {{target: HTMLInputElement}} */ event) => {
+      history.replaceState(null, '', withFilter(screenAddress(), event.target.value));
       page.draw();
     },
   });
 
-/** @param {{text: string}} filter @param {...(string | string[] | Record<string, string>)} texts */
-export function fits(filter, ...texts) {
+/** Whether each word of the filter occurs, and not in the middle of a word. @param {...(string | string[] | Record<string, string>)} texts */
+export function fits(...texts) {
   const all = texts
     .map((text) =>
       typeof text === 'string'
@@ -174,8 +180,9 @@ export function fits(filter, ...texts) {
     )
     .join(' ')
     .toLowerCase();
-  return filter.text
+  return filterText()
     .toLowerCase()
     .split(/\s+/)
-    .every((word) => all.includes(word));
+    .map((word) => word.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&').replace(/^[a-z]/, '(?<![a-z])$&'))
+    .every((pattern) => new RegExp(pattern).test(all));
 }

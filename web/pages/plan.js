@@ -1,5 +1,5 @@
 // A plan with its checks, and Start. Its id is in the address, so a colleague reviews the same one.
-import { ask } from './ask.js';
+import { asks } from './ask.js';
 import { checkList, withVerdict } from './checks.js';
 import { h } from './dom.js';
 import { call, may, page, Refusal } from './page.js';
@@ -12,6 +12,7 @@ import {
   clock,
   count,
   memberName,
+  person,
   span,
   versions,
   word,
@@ -72,7 +73,7 @@ const firstHopOnly = (plan) =>
 
 /** Does what `drover upgrade` does. @param {Api.Plan} plan @param {Api.CreatePlanRequest} request */
 const startAllHops = (plan, request) =>
-  ask({
+  asks({
     title: `Upgrade ${plan.cluster} to ${plan.final_version}`,
     text: [
       `Starts a campaign that checks, plans and runs each hop in turn: ${[plan.from_version, ...plan.hops.map((hop) => hop.to_version)].join(' → ')}.`,
@@ -144,6 +145,8 @@ function costWords({ copy_bytes, total_bytes, expected, basis }) {
 export function planScreen(id) {
   /** @type {Api.GetPlanResponse | undefined} */
   let saved;
+  /** @type {Api.CheckDefinition[] | undefined} */
+  let definitions;
   let busy = false;
   let refused = '';
   /** What has changed since it was made. @type {string[]} */
@@ -151,7 +154,7 @@ export function planScreen(id) {
 
   /** @param {Api.Plan} plan */
   const start = (plan) =>
-    ask({
+    asks({
       title: `Start the ${word('RolloutKind', plan.kind).toLowerCase()}: ${plan.cluster}`,
       text: [
         firstHopOnly(plan) || versions(plan.from_version, plan.to_version),
@@ -189,8 +192,8 @@ export function planScreen(id) {
 
   return {
     title: () => (saved?.plan ? `Plan · ${saved.plan.cluster}` : 'Plan'),
-    again: 15,
     load: async () => {
+      definitions ??= (await call('ClusterService/ListChecks', {})).checks;
       saved = await call('RolloutService/GetPlan', { id });
     },
     view: () => {
@@ -213,7 +216,7 @@ export function planScreen(id) {
           ),
           h(
             'p.what',
-            `${kind} ${versions(made.from_version, made.to_version)} · ${word('Strategy', made.strategy).toLowerCase()} · ${count(made.members.length, 'node')} on ${count(hosts, 'host')} · planned by ${made.created_by} `,
+            `${kind} ${versions(made.from_version, made.to_version)} · ${word('Strategy', made.strategy).toLowerCase()} · ${count(made.members.length, 'node')} on ${count(hosts, 'host')} · planned by ${person(made.created_by)} `,
             ago(made.created_at),
           ),
         ),
@@ -244,7 +247,7 @@ export function planScreen(id) {
             may('CampaignService/StartCampaign') &&
             h(
               'button.first',
-              { key: 'all', onclick: () => startAllHops(made, request) },
+              { key: 'all', onclick: startAllHops(made, request) },
               `Start all ${made.hops.length} hops`,
             ),
           !obstructed &&
@@ -255,7 +258,7 @@ export function planScreen(id) {
                 key: 'start',
                 class:
                   made.kind === 'ROLLOUT_KIND_ROLLBACK' ? 'danger' : !made.final_version && 'first',
-                onclick: () => start(made),
+                onclick: start(made),
               },
               made.final_version ? `Start hop 1 of ${made.hops.length} only` : `Start the ${kind}`,
             ),
@@ -326,9 +329,10 @@ export function planScreen(id) {
             ),
           ),
         blocking.length > 0 &&
+          blocking.every(({ id }) => definitions?.some((one) => one.id === id && one.waivable)) &&
           command(
             `${blocking.map((check) => `--waive ${check.id}`).join(' ')} --reason TEXT`,
-            'An admin can waive some checks by planning on the command line with these extra options. The plan records the name and reason.',
+            'An admin can waive these checks by planning on the command line with these extra options. The plan records the name and reason.',
           ),
       ];
     },

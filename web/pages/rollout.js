@@ -5,7 +5,8 @@ import { h } from './dom.js';
 import { eventList } from './events.js';
 import { logLink } from './log.js';
 import { members } from './members.js';
-import { call, may, now, page, Refusal } from './page.js';
+import { observed } from './observed.js';
+import { call, may, now, page } from './page.js';
 import { ago, facts, folded, link, section, verdictLine, waiting } from './parts.js';
 import { badge, signOf, stands } from './signs.js';
 import {
@@ -15,6 +16,7 @@ import {
   clock,
   count,
   memberName,
+  person,
   purpose,
   span,
   took,
@@ -100,7 +102,8 @@ function holdText({ cause, campaign, by, denied_by }) {
     const owner = h('a', { href: link('campaign', campaign) }, `campaign ${campaign}`);
     return badge('PAUSED', ['Paused by ', owner, '. Resume the campaign to continue.']);
   }
-  if (cause === 'PAUSE_CAUSE_OPERATOR') return badge('PAUSED', `Paused by ${by || 'an operator'}.`);
+  if (cause === 'PAUSE_CAUSE_OPERATOR')
+    return badge('PAUSED', `Paused by ${person(by) || 'an operator'}.`);
   if (cause === 'PAUSE_CAUSE_FAILURE') return badge('PAUSED', 'Paused by a failure.');
   const gate =
     cause === 'PAUSE_CAUSE_RULE' ? 'that the cluster file requires' : 'for the point of no return';
@@ -200,8 +203,15 @@ const stackProblem = ({ text, service }) =>
 function advice(rollout) {
   const { id, cluster, actions, next_steps: steps } = rollout;
   const others = actions.filter(({ purpose }) => !steps.some((step) => step.purpose === purpose));
+  if (rollout.undone_by)
+    return h(
+      'p.reason',
+      h('a', { href: link('rollout', rollout.undone_by) }, capitalized(rollout.rollback)),
+    );
+  // After the end, the text is outdated, and the actions say what holds now.
   const back =
     rollout.rollback &&
+    !rollout.ended_at &&
     !(rollout.returned_to_service && rollout.strategy === 'STRATEGY_FULL') &&
     h('p.back', rollout.rollback);
   if (stateOf(rollout) === 'PAUSED' && steps.length > 0 && may('RolloutService/ResumeRollout')) {
@@ -300,55 +310,33 @@ export function rolloutScreen(id) {
   /** @type {Api.Event[]} */
   let events = [];
   let seen = 0;
-  /** Only while the rollout is paused or failed. @type {Api.Cluster | undefined} */
+  const observeCluster = () =>
+    observed(() => call('ClusterService/GetCluster', { name: rollout?.cluster }), 10);
+  /** Only while the rollout is paused or failed. @type {ReturnType<typeof observeCluster> | undefined} */
   let present;
-  const hasStopped = () => rollout && ['PAUSED', 'FAILED'].includes(stateOf(rollout));
-  const loadCluster = async () => {
-    if (!rollout || !hasStopped()) return;
-    try {
-      present = (await call('ClusterService/GetCluster', { name: rollout.cluster })).cluster;
-    } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
-      present = undefined;
-    }
-    page.draw();
-  };
-  /** @param {Api.Rollout | undefined} newest */
-  const show = (newest) => {
-    if (!newest) return;
-    if (newest.state !== rollout?.state) present = undefined;
-    rollout = newest;
-    seen = now();
-  };
   return {
     // The tab's title is the state: "‖ search-prod 2/3".
     title: () =>
       rollout
         ? `${signOf(stateOf(rollout)).text} ${rollout.cluster} ${rollout.batch}/${rollout.batches}`
         : id,
-    again: 30,
     load: async () => {
-      const before = rollout;
-      const loaded = (await call('RolloutService/GetRollout', { id })).rollout;
-      // The stream may have been faster. Otherwise a lower sequence means that the controller was restored.
-      if (rollout === before || Number(loaded?.sequence) >= Number(rollout?.sequence)) show(loaded);
-      loadCluster();
+      const before = rollout?.sequence;
+      rollout = (await call('RolloutService/GetRollout', { id })).rollout;
+      seen = now();
+      if (!rollout) return;
+      const hasStopped = ['PAUSED', 'FAILED'].includes(stateOf(rollout));
+      present = hasStopped ? (present ?? observeCluster()) : undefined;
+      present?.refresh(rollout.sequence);
+      if (rollout.sequence === before && events.length > 0) return;
+      page.draw();
+      const since_sequence = String(Math.max(0, Number(rollout.sequence) - MOST_EVENTS));
+      const request = { rollout_id: rollout.id, since_sequence, page_size: 1000 };
+      events = (await call('EventService/ListEvents', request)).events;
     },
-    follow: () => ({
-      call: 'RolloutService/WatchRollout',
-      request: { id, since_sequence: Math.max(0, Number(rollout?.sequence) - MOST_EVENTS) },
-      take: (/** @type {Api.WatchRolloutResponse} */ message) => {
-        const before = rollout?.state;
-        show(message.rollout);
-        if (rollout?.state !== before) loadCluster();
-        const last = Number(events.at(-1)?.sequence ?? 0);
-        events.push(...message.events.filter((event) => Number(event.sequence) > last));
-        events = events.slice(-MOST_EVENTS);
-      },
-    }),
     view: () => {
       if (!rollout) return '';
-      const { cluster, started_by } = rollout;
+      const { cluster, started_by, campaign } = rollout;
       return [
         h(
           'header.title',
@@ -356,12 +344,17 @@ export function rolloutScreen(id) {
           h('p.state', { role: 'status' }, badge(stateOf(rollout))),
           h(
             'p.what',
-            [purpose(rollout), progress(rollout, seen), started_by && `started by ${started_by}`]
+            [
+              purpose(rollout),
+              progress(rollout, seen),
+              started_by && `started by ${person(started_by)}`,
+            ]
               .filter(Boolean)
               .join(' · '),
           ),
+          present?.value?.cluster?.verdict && present.note(),
         ),
-        standing(rollout, hasStopped() ? present : undefined),
+        standing(rollout, present?.value?.cluster),
         members(rollout),
         facts([
           ['snapshot', snapshotWords(rollout.snapshot)],
@@ -378,6 +371,7 @@ export function rolloutScreen(id) {
           ],
           ['strategy', word('Strategy', rollout.strategy).toLowerCase()],
           ['rollout', rollout.id],
+          ['campaign', campaign && h('a', { href: link('campaign', campaign) }, campaign)],
           [
             'rolls back',
             rollout.undoes && h('a', { href: link('rollout', rollout.undoes) }, rollout.undoes),

@@ -4,10 +4,10 @@ import { h } from './dom.js';
 import { paged } from './lists.js';
 import { summary } from './now.js';
 import { call, now } from './page.js';
-import { command, filterLine, fits, link, section, table } from './parts.js';
+import { command, filterLine, fits, link, section, table, withFilter } from './parts.js';
 import { stateOf } from './rollout.js';
 import { badge } from './signs.js';
-import { at, clock, moment, purpose } from './words.js';
+import { at, clock, moment, person, purpose } from './words.js';
 
 /** @type {Record<string, Partial<Api.ListRolloutsRequest>>} */
 const STATES = {
@@ -26,7 +26,7 @@ const choice = (noun, values, chosen, href) =>
     {
       'aria-label': noun,
       onchange: (/** @type {{target: HTMLSelectElement}} */ event) =>
-        location.assign(href(event.target.value)),
+        location.assign(withFilter(href(event.target.value))),
     },
     [...new Set(['', ...values, chosen])].map((value) =>
       h('option', { value, selected: value === chosen }, value || `Any ${noun}`),
@@ -46,14 +46,13 @@ const row = (one) => ({
     purpose(one),
     moment(one.started_at, now()),
     one.started_at && clock((at(one.ended_at) || now()) - at(one.started_at)),
-    one.started_by,
+    person(one.started_by),
   ],
   note: stateOf(one) !== 'SUCCEEDED' && summary(one),
 });
 
 /** The controller applies `state` and `cluster` to the whole history. @returns {import('./page.js').Screen} */
 export function rolloutsScreen(state = '', cluster = '') {
-  const filter = { text: '' };
   const narrowed = Boolean(state || cluster);
   const rollouts = paged(
     'rollouts',
@@ -70,7 +69,6 @@ export function rolloutsScreen(state = '', cluster = '') {
   let names;
   return {
     title: () => 'Rollouts',
-    again: 30,
     load: async () => {
       await Promise.all([rollouts.load(), narrowed || campaigns.load()]);
       names ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters.map(
@@ -80,7 +78,7 @@ export function rolloutsScreen(state = '', cluster = '') {
     view: () => {
       if (!names) return '';
       const found = openFirst(rollouts.items).filter((one) =>
-        fits(filter, one.id, one.cluster, one.to_version, stateOf(one), one.started_by, one.reason),
+        fits(one.id, one.cluster, one.to_version, stateOf(one), one.started_by, one.reason),
       );
       return [
         h('header.title', h('h1', 'Rollouts')),
@@ -98,7 +96,7 @@ export function rolloutsScreen(state = '', cluster = '') {
               'Cluster rollouts',
               h(
                 'div.filters',
-                filterLine(filter, 'Filter by ID, cluster, version or user'),
+                filterLine('Filter by ID, cluster, version or user'),
                 choice('state', Object.keys(STATES), state, (value) =>
                   link('rollouts', value, cluster),
                 ),

@@ -94,6 +94,9 @@ export function roleWords(roles) {
 export const waitReason = ({ reason }) =>
   reason.startsWith('wait') ? reason : `waiting for ${reason}`;
 
+/** The controller calls a user of drover-web "olga by web". @param {string} name */
+export const person = (name) => name.replace(/^(.*) by /, '$1 via ');
+
 /** @param {string} text */
 export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
