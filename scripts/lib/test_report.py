@@ -14,6 +14,7 @@ ALLOWED_SKIPS = Path(__file__).resolve().parents[2] / "tests/allowed_skips.txt"
 UNLISTED = "skipped, which counts as failed"
 RETRIED = "failed, then passed"
 SLOWEST = 20
+FINDING = re.compile(r"\S+: runtime error: .*|(?<=SUMMARY: )\w+Sanitizer: .*")
 
 
 def may_skip(name: str) -> bool:
@@ -79,6 +80,15 @@ def failed(build: Path, most: int = sys.maxsize) -> int:
     return 0
 
 
+def findings(build: Path) -> dict[str, list[str]]:
+    """What the sanitizers say in the output of each failed test."""
+    found: dict[str, list[str]] = {}
+    for part in parts(build):
+        for case in xml.parse(build / f"junit-{part}.xml").getroot().iterfind(".//testcase[@status='fail']"):
+            found.setdefault(case.get("name", ""), []).extend(FINDING.findall(case.findtext("system-out", ""))[:1])
+    return found
+
+
 def count(build: Path) -> int:
     """Prints the summary line; 1 if a test failed or a report is missing."""
     try:
@@ -92,11 +102,12 @@ def count(build: Path) -> int:
         print(f"test: {sum(took for _, _, took, _ in serial) / 60:.0f} min in lab and browser; the slowest cases:", file=sys.stderr)
         for name, _, took, _ in sorted(cases, key=lambda case: -case[2])[:SLOWEST]:
             print(f"{took:7.0f} s  {name}", file=sys.stderr)
+    found = findings(build)
     for name, result, _, _ in cases:
         if result == UNLISTED:
             print(f"test: {name} was skipped: make it run, or give the reason in tests/allowed_skips.txt", file=sys.stderr)
         elif result == "failed":
-            print(f"test: {name} failed", file=sys.stderr)
+            print(": ".join([f"test: {name} failed", *found.pop(name, [])]), file=sys.stderr)
     if retried := [name for name, result, _, _ in cases if result == RETRIED]:
         print(f"test: {len(retried)} more passed only on retry: {', '.join(retried)}")
     results = ["failed" if result == UNLISTED else result for _, result, _, _ in cases]

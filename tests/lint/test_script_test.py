@@ -204,6 +204,13 @@ class TestScriptTest(unittest.TestCase):
             self.expect(f"scripts/test --sanitize {name} --record", 0, "2 passed, 0 failed, 0 skipped")
         self.expect("scripts/test --sanitize tests/unit/absent", 2, "--sanitize needs one of: agent/journal")
 
+    def test_the_summary_names_what_a_sanitizer_has_found(self):
+        self.plant("Race", "unit", "echo SUMMARY: ThreadSanitizer: data race a.cc:1 in Run; false", "tsan")
+        self.plant("Sum", "unit", "echo b.cc:2:3: runtime error: signed integer overflow; false", "asan")
+        output = self.expect("scripts/test --sanitize", 1, "0 passed, 2 failed, 0 skipped")
+        self.assertIn("test: Race failed: ThreadSanitizer: data race a.cc:1 in Run\n", output)
+        self.assertIn("test: Sum failed: b.cc:2:3: runtime error: signed integer overflow\n", output)
+
     def test_one_sanitizer_does_not_hide_the_other(self):
         self.plant("Same", "unit", "false", "asan")
         self.plant("Same", "unit", "true", "tsan")
