@@ -232,7 +232,8 @@ StatusOr<std::optional<ClusterFile>> PrepareProject(Session& session, const Invo
   DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
                           command.Repairs(inspection)
                               ? RegisterForRepair(session, inspection)
-                              : RegisterProject(session, inspection, command.UsesHistory()));
+                              : RegisterProject(session, inspection, command.UsesHistory(),
+                                                command.needs().login != LoginTo::kNever));
   if (IsBusy(session, file.name)) {
     // Its rollout says what to do about nodes that are down.
     if (command.StartsNodes(inspection)) DROVER_RETURN_IF_ERROR(EnsureLogin(session, file, false));

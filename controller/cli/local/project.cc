@@ -299,7 +299,7 @@ StatusOr<ClusterFile> ReadOwnClusterFile(const std::string& path, const Inspecti
 }
 
 StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspection,
-                                      bool prefers_known) {
+                                      bool prefers_known, bool needs_login) {
   const std::set<std::string> projects = inspection.Projects();
   DROVER_ASSIGN_OR_RETURN(const ClusterFiles registered, RegisteredClusters(session));
   DROVER_ASSIGN_OR_RETURN(auto known, BusyCluster(session, registered, projects));
@@ -307,6 +307,7 @@ StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspec
     return file.HasMemberIn(projects) && IsChosen(file, session.options().cluster);
   };
   if (prefers_known && std::ranges::count_if(registered, is_meant) == 1) {
+    if (!needs_login) return *std::ranges::find_if(registered, is_meant);
     const bool all_serve = !inspection.nodes.empty() && inspection.starting.empty() &&
                            inspection.DescribeDown("").empty();
     if (!known && all_serve)

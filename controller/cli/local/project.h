@@ -45,9 +45,9 @@ StatusOr<ClusterFile> ReadOwnClusterFile(const std::string& path, const Inspecti
 
 // The projects' cluster, registered and with a password if it needs one. In this order: a cluster
 // that is registered already if `prefers_known`, one with an open rollout, --cluster-file, a file
-// that the user applied earlier, discovery.
+// that the user applied earlier, discovery. Without `needs_login`, the first is not contacted.
 StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspection,
-                                      bool prefers_known);
+                                      bool prefers_known, bool needs_login = true);
 
 // Asks the running nodes, also while a rollout is open. `choice` is as --cluster. With
 // `keeps_nodes`, a registered file stays if the new one has other nodes, or lacks its repository.
