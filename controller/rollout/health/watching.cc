@@ -134,8 +134,8 @@ std::string HowToStart(const PlannedMember& node, const ContainerReports& report
   if (found == reports.end()) return "";
   const std::optional<ContainerView>& container = found->second;
   if (!container) {
-    return " (run on " + node.host + ", in the directory of project " + node.project +
-           ": docker compose up -d " + ShellWord(node.service) + ")";
+    return " (run on " + node.host + ", with the directory and variables of project " +
+           node.project + ": docker compose up -d " + ShellWord(node.service) + ")";
   }
   if (!IsDown(*container) && container->state != "paused") return "";
   return " (run on " + node.host + ": docker " + (IsDown(*container) ? "start " : "unpause ") +

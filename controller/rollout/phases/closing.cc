@@ -67,6 +67,8 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
 std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
   const std::string who = planned.name + " on " + planned.host;
   const std::string image = m.NewImageRan() ? planned.to_image : planned.from_image;
+  const std::string up = "run with the directory and variables of project " + planned.project +
+                         ": docker compose up -d --no-deps " + planned.service;
   if (m.node.volume_changed() && m.aside.empty()) {
     return who + ": its data may be partly moved to .drover-kept; do not start it by hand";
   }
@@ -74,13 +76,10 @@ std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
     return who + ": make its mount lead to the original data before you start it";
   }
   if (m.closed) {
-    return who + " is closed to clients. To open it with the data that it has, run in project " +
-           planned.project + ": docker compose up -d --no-deps " + planned.service;
+    return who + " is closed to clients. To open it with the data that it has, " + up;
   }
   if (m.node.stopped()) {
-    return who + " may be down: check that its Compose file names " + image +
-           ", then run in project " + planned.project + ": docker compose up -d --no-deps " +
-           planned.service;
+    return who + " may be down: check that its Compose file names " + image + ", then " + up;
   }
   const bool edited = !m.NewImageRan() && m.step != MemberStep::kDone &&
                       (m.node.file_uncertain() || !m.set_image.empty());
