@@ -26,6 +26,7 @@
 #include "agent/policy/policy.h"
 #include "agent/policy/policy_file.h"
 #include "common/base/files.h"
+#include "common/health/dashboards_image.h"
 
 namespace drover::agent {
 namespace {
@@ -125,6 +126,7 @@ struct Survey {
   std::map<std::string, std::string> passwords;
   std::set<std::string> starting;
   std::set<std::string> with_container;  // "PROJECT/SERVICE"
+  std::set<std::string> networks;        // of the nodes
   nlohmann::json nodes = nlohmann::json::array();
 
   void AddNode(const ProjectPlace& place, const std::string& service, const std::string& cluster,
@@ -146,6 +148,9 @@ struct Survey {
     const auto cluster = files.ok() ? ClusterOfService(*files, service) : std::nullopt;
     const bool is_node = runs_node || cluster || (!files.ok() && HasOpenSearchImage(container));
     AddNeeds(place, service, detail, is_node, needs);
+    for (const ContainerNetwork& network : detail.networks) {
+      if (is_node) networks.insert(network.name);
+    }
     if (runs_node)
       passwords[place.name + "/" + service] = ContainerVariable(detail, kInitialAdminPassword);
     const bool is_starting = IsStarting(detail, needs.ports);
@@ -169,6 +174,21 @@ struct Survey {
       listed.state = container.state;
       AddContainer(container, engine.InspectContainer(container.id).value_or(listed),
                    running_nodes.contains(container.name), none_runs, runs);
+    }
+  }
+
+  // One in another project may call the nodes. The agent reports only what its policy covers.
+  void AddDashboardsInNetworks(const std::vector<ContainerSummary>& all, Engine& engine) {
+    const auto is_shared = [this](const ContainerNetwork& one) {
+      return networks.contains(one.name);
+    };
+    for (const ContainerSummary& container : all) {
+      if (!health::IsDashboardsImage(container.image) || !IsServiceContainer(container.labels))
+        continue;
+      const StatusOr<ContainerDetail> detail = engine.InspectContainer(container.id);
+      if (!detail.ok() || std::ranges::none_of(detail->networks, is_shared)) continue;
+      AddNeeds(PlaceOfContainer(container), Label(container.labels, kServiceLabel), *detail, false,
+               needs);
     }
   }
 
@@ -254,6 +274,7 @@ StatusOr<std::string> InspectDirectory(const std::string& path, bool with_passwo
   const DirectoryReport report = ReportDirectory(real_path, all, nodes);
   Survey survey;
   survey.AddContainers(report.containers, *engine, nodes, !report.problem.empty());
+  survey.AddDashboardsInNetworks(all, *engine);
   if (!report.containers.empty()) {
     survey.AddRemovedNodes(PlaceOfContainer(report.containers.front()));
   } else if (const auto place = UnusedPlace(real_path, all);
@@ -273,6 +294,7 @@ StatusOr<std::string> InspectHost(const std::string& policy_path,
   DROVER_ASSIGN_OR_RETURN(const HostContainers host, ListHostContainers(""));
   Survey survey;
   survey.AddContainers(ProjectsWithNodes(host.all, host.nodes), *host.engine, host.nodes, false);
+  survey.AddDashboardsInNetworks(host.all, *host.engine);
   std::map<std::string, std::string> projects;
   for (const nlohmann::json& node : survey.nodes) {
     const std::string project = node.at("project");

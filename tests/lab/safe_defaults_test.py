@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import shutil
 import signal
 import sys
 import threading
@@ -10,7 +11,7 @@ import unittest
 
 from dashboards_test import dashboards
 from drover_lab import check, companion, drover, hosts, images
-from drover_lab.shell import LabError, exclusive, wait_until
+from drover_lab.shell import LabError, exclusive, wait_until, write_file
 from drover_lab.three_nodes import NAME, place
 from health_test import UPGRADE as ROLLING_UPGRADE
 from health_test import HealthCase
@@ -19,6 +20,7 @@ from serving_test import SINGLE, ServingCase
 from single_host_test import NEW, OLD, UPGRADE
 
 PROBLEMS = 10
+MAJOR = "3.8.0"
 # They are valid only together.
 TRANSIENT = {"cluster.routing.allocation.disk.watermark.low": "300mb", "cluster.routing.allocation.disk.watermark.high": "200mb",
              "cluster.routing.allocation.disk.watermark.flood_stage": "100mb", "cluster.max_shards_per_node": "2000"}
@@ -78,6 +80,17 @@ class OneHostTest(ServingCase):
         tags = {name: one["Config"]["Image"].rsplit(":", 1)[1] for name, one in self.containers().items()}
         self.assertEqual(tags, {"opensearch": NEW, "dashboards": NEW, "old": OLD, "old-ui": OLD})
 
+    def test_dashboards_in_another_project(self):
+        self.start(node("opensearch", images.reference(OLD), SINGLE))
+        self.seed()
+        file = self.directory.with_name("own-ui") / "compose.yaml"
+        write_file(file, "services:\n" + dashboards() + "networks: {default: {name: single-host_default, external: true}}\n")
+        self.addCleanup(shutil.rmtree, file.parent)
+        self.addCleanup(self.shell, "docker", "compose", "-f", str(file), "down", "--timeout", "0")
+        self.shell("docker", "compose", "-f", str(file), "up", "-d")
+        self.says(("upgrade", ".", "--to", MAJOR, "--yes", "--accept-downtime"), "localhost/own-ui/dashboards",
+                  f"stays on Dashboards {OLD}", status=PROBLEMS)
+
 
 class ThreeHostsTest(HealthCase):
     def test_status_names_a_silent_host(self):
@@ -101,6 +114,6 @@ if __name__ == "__main__":
         sys.exit(77)
     with exclusive():
         hosts.bring_up(3, "h2")
-        images.ensure([OLD, NEW])
+        images.ensure([OLD, NEW, MAJOR])
         companion.ensure([OLD, NEW])
     unittest.main(warnings="ignore")
