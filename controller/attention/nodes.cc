@@ -55,8 +55,16 @@ bool WasRestartedAfterCrash(const AilingNode& node) {
          (Is(node, health::Cause::kOutOfMemory) && node.health.restarts() > 0);
 }
 
+// Its log says why, and the cluster that it should join is up. Its rollout waits much longer.
+bool CannotJoin(const Cluster& cluster, const AilingNode& node) {
+  return IsRestartingNodes(cluster) && cluster.sample && !cluster.sample->health.empty() &&
+         Is(node, health::State::kStarting) && !node.health.root_cause().empty() &&
+         cluster.sample->at - node.since >= std::chrono::minutes(1);
+}
+
 // A crashing node keeps its item while it restarts, so that the item does not come and go.
 bool HasOwnItem(const Cluster& cluster, const AilingNode& node) {
+  if (CannotJoin(cluster, node)) return true;
   const pb::MemberProgress* progress = ProgressOf(cluster, node);
   // An open rollout reports on the nodes that it has touched.
   if (progress != nullptr && progress->state() != pb::MEMBER_STATE_PENDING &&

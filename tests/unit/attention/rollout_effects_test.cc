@@ -19,6 +19,25 @@ TEST_F(AttentionTest, ASilentHostIsNamedAlthoughARolloutExplainsItsNode) {
   EXPECT_EQ(First().summary(), "the agent of h3 does not answer");
 }
 
+TEST_F(AttentionTest, ANodeWhoseLogSaysWhyItDoesNotJoinIsListedAfterAMinute) {
+  SetRollout("ROLLING");
+  const auto seen = Proto<pb::Cluster>(R"pb(
+    health: "yellow"
+    version: "2.17.1"
+    nodes: "n1"
+    nodes: "n2"
+    members {
+      member { name: "n3" host: "h3" project: "p" service: "s" }
+      health { verdict: "starting" text: "runs, but has not joined yet" root_cause: "timed out" }
+    })pb");
+  logs_.sample = NextSample(logs_, seen, state_.now);
+  EXPECT_EQ(Kinds(), "");
+  state_.now += std::chrono::minutes(1);
+  logs_.sample = NextSample(logs_, seen, state_.now);
+  ASSERT_EQ(Kinds(), "cluster_node_unhealthy");
+  EXPECT_THAT(First().reason(), HasSubstr("timed out"));
+}
+
 TEST_F(AttentionTest, AFileThatAnUpgradeHasLeftAheadIsListed) {
   logs_.files_ahead = {{logs_.spec.members.back(), "opensearch:2.17.1", "2.19.4"}};
   EXPECT_EQ(Kinds(), "") << "the owner has prepared an upgrade";
