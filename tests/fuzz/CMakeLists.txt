@@ -33,7 +33,7 @@ drover_fuzz_target(mount_editor drover_compose
   agent/docker/engine.cc agent/policy/policy.cc
   common/base/files.cc common/base/status.cc common/base/words.cc)
 target_link_libraries(mount_editor_fuzz PRIVATE drover_agent_proto_messages)
-drover_fuzz_target(node_log drover_health common/health/node_log.cc common/base/words.cc)
+drover_fuzz_target(node_log drover_health common/health/log_line.cc common/health/node_log.cc common/base/words.cc)
 drover_fuzz_target(node_metadata drover_volumes agent/volumes/node_metadata.cc)
 drover_fuzz_target(search_file drover_cli
   common/base/quoting.cc common/base/status.cc
