@@ -97,7 +97,7 @@ Status StopOperations::ComesBack(const Job& job, const Prepared& prepared, const
 bool StopOperations::CannotRunHooks(const v1::StopService& verb, const std::string& id) {
   const StatusOr<ContainerDetail> container = parts_.engine->InspectContainer(id);
   if (!container.ok()) return false;
-  if (container->state != "running") return true;
+  if (container->state != "running" || container->closed_port != 0) return true;
   if (verb.process().empty()) return false;  // it is not a node
   const health::NodeRun run = parts_.runs->Read(*container, /*fresh=*/true);
   // On an unusual port and without INFO logs, `started` stays false for a node that serves.

@@ -1,6 +1,7 @@
 // A service comes up. Its container from before stays until a new one has started, and is the way
 // back until then.
 #include "agent/compose/containers/closing.h"
+#include "agent/compose/containers/dry_run_up.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/settle.h"
 #include "agent/compose/editing/traced_image.h"
@@ -125,9 +126,19 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
   };
   RunOptions options = OptionsOf(job);
   options.on_line = TellingLines(job.progress);
-  const UpRequest request{verb.service(), verb.recreate() || verb.closed(), rules.pulls};
+  UpRequest request{verb.service(), verb.recreate() || verb.closed(), rules.pulls};
+  // Only Compose runs that hook, which would wait for the node's port, or write to it.
+  request.no_start = verb.closed() && HasHooks(prepared.files, verb.service(), "post_start");
   DROVER_RETURN_IF_ERROR(
       parts_.guarded->GuardedUp(prepared.place, prepared.files, request, rules, options));
+  if (request.no_start) {
+    DROVER_ASSIGN_OR_RETURN(std::set<std::string> ids,
+                            ContainerIds(parts_.engine, job.order.project(), verb.service()));
+    ids.erase(rules.keep);
+    if (ids.size() != 1) return Internal("Compose did not create exactly one container");
+    DROVER_RETURN_IF_ERROR(rules.may_start(*ids.begin()));
+    return parts_.engine->StartContainer(*ids.begin());
+  }
   std::error_code ignored;
   if (!verb.closed()) std::filesystem::remove_all(directory, ignored);
   return OkStatus();
