@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(drover VERSION 0.2.0 LANGUAGES C CXX)
+project(drover VERSION 0.3.0 LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)

@@ -8,7 +8,7 @@ namespace drover {
 
 // Raise it, at most once per release, when one program begins to rely on something new in another.
 // A program that states no number has 0.
-inline constexpr uint32_t kProtocol = 1;
+inline constexpr uint32_t kProtocol = 2;
 
 // Whether this client may use a controller that states that number.
 constexpr bool CanUseController(uint32_t protocol) { return protocol >= kProtocol; }

@@ -14,7 +14,7 @@
 #include "controller/jobs/controllers.h"
 #include "controller/rollout/phases/interrupting.h"
 #include "controller/rollout/planning/snapshots/write_hold.h"
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::api {
 namespace {

@@ -10,10 +10,10 @@ void AddUnkeptWritesItems(const State& state, Result* result) {
   for (const auto& [name, cluster] : state.clusters) {
     for (const rollout::UnkeptWrites& writes : cluster.unkept_writes) {
       if (writes.is_open) continue;  // it has an item of its own
-      std::vector<std::string> reasons = writes.problems;
+      std::vector<std::string> reasons = rollout::DescribeLosses(writes.losses);
       if (reasons.size() > kMostProblems) {
         reasons.resize(kMostProblems);
-        reasons.push_back(std::to_string(writes.problems.size() - kMostProblems) + " more indexes");
+        reasons.push_back(std::to_string(writes.losses.size() - kMostProblems) + " more indexes");
       }
       if (reasons.empty()) reasons.emplace_back("they have not been copied yet");
       if (!writes.is_latest)

@@ -53,6 +53,7 @@ inline Exit ExitOf(const v1::Rollout& rollout) {
                         rollout.refusal() == v1::ERROR_REASON_REFUSED_BY_CHECK;
   const bool is_done = rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
                        rollout.state() == v1::ROLLOUT_STATE_ROLLED_BACK;
+  if (is_done && rollout.automatic()) return Exit::kFailed;
   if (is_done && !rollout.problems().empty()) return Exit::kProblems;
   return by_check ? Exit::kRefused : ExitOf(rollout.state());
 }

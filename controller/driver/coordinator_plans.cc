@@ -11,7 +11,7 @@
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/snapshots/backup.h"
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::driver {
 namespace {

@@ -185,6 +185,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(wanted.waivers, &request));
   request.unattended = wanted.unattended;
   request.discard_writes = wanted.discard_writes;
+  request.accept_loss = wanted.accept_loss;
   request.takeover = wanted.takeover;
   DROVER_RETURN_IF_ERROR(CompleteTakeover(&request));
   request.from_files = request.from_files || spec.external_files;
@@ -217,17 +218,13 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
       rollout::Plan plan,
       rollout::MakeUndoPlan(PlanId(NewId()), request, undone, spec, world, history, newest));
   plan.created_by = by;
-  rollout::CopyPreview preview;
-  if (plan.undo->has_writes && copier_ != nullptr) {
-    preview = copier_->Preview(plan, world);
-    plan.checks.push_back(rollout::CheckCopy(plan, preview, world));
-  }
+  if (plan.undo->CopiesWrites() && copier_ != nullptr)
+    plan.checks.push_back(rollout::CheckCopy(plan, copier_->Preview(plan, world), world));
   if (wanted.unattended) {
-    std::ranges::move(
-        rollout::ChangedPluginIndexes(plan.undo->expected.marks, world.contents.marks),
-        std::back_inserter(preview.not_kept));
+    const auto of_plugins =
+        rollout::ChangedPluginIndexes(plan.undo->expected.marks, world.contents.marks);
     plan.checks.insert(plan.checks.begin(),
-                       rollout::CheckNothingIsLost(plan, *plan.undo, world, preview.not_kept));
+                       rollout::CheckNothingIsLost(plan, *plan.undo, world, of_plugins));
   }
   rollout::AddUnattendedChecks(plan, world, &plan.checks);
   // As they were before the look, which takes its time: what goes on meanwhile makes it stale.

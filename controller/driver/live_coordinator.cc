@@ -175,9 +175,15 @@ Status LiveCoordinator::CheckIdle(const std::string& cluster) {
                             Unavailable("the controller is stopping"));
 }
 
-StatusOr<RolloutId> LiveCoordinator::Resolve(const std::string& reference) const {
-  return FindRollout(store_, reference,
-                     [this](const std::string& name) { return find_spec_(name).status(); });
+StatusOr<RolloutId> LiveCoordinator::Resolve(const std::string& reference) {
+  const auto find = [&] {
+    return FindRollout(store_, reference,
+                       [this](const std::string& name) { return find_spec_(name).status(); });
+  };
+  StatusOr<RolloutId> id = find();
+  // The loop announces the end of a failed rollback just before it begins its revert.
+  return id.status().code() == StatusCode::kNotFound ? loop_.Call<StatusOr<RolloutId>>(find, id)
+                                                     : id;
 }
 
 StatusOr<rollout::Rollout> LiveCoordinator::AwaitChecked(const RolloutId& id) {

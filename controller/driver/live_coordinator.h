@@ -122,7 +122,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
       const std::string& cluster);
   // Has only the name if the cluster's file is missing or invalid.
   rollout::ClusterSpec SpecOrName(const std::string& cluster) const;
-  StatusOr<RolloutId> Resolve(const std::string& reference) const;
+  StatusOr<RolloutId> Resolve(const std::string& reference);
   struct Subscription {
     RolloutId rollout;
     RolloutObserver on_rollout;

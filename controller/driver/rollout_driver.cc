@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "controller/driver/find_rollout.h"
 #include "controller/driver/unkept_writes.h"
 #include "controller/rollout/gate/host_locks.h"
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/missed_time.h"
+#include "controller/rollout/writes/automatic_revert.h"
 
 namespace drover::driver {
 namespace {
@@ -53,7 +55,10 @@ Status RolloutDriver::Recover(Time now) {
     const RolloutId id = rollout.id;
     active_[id] = std::move(rollout);
   }
-  CompleteDrains(now);  // first, so that the rollouts it starts also wait for their agents
+  // These come first, so that the rollouts they start also wait for their agents.
+  CompleteDrains(now);
+  while (!reverts_due_.empty())
+    DROVER_RETURN_IF_ERROR(BeginRevert(RolloutId(*reverts_due_.begin()), now));
   for (const RolloutId& id : Active()) {
     if (!active_.contains(id)) continue;  // it has ended with its drain
     DROVER_RETURN_IF_ERROR(Handle(id, {now, rollout::Recovered{}}));
@@ -61,7 +66,7 @@ Status RolloutDriver::Recover(Time now) {
   return OkStatus();
 }
 
-// Only the newest rollout of a cluster can have one.
+// Only the newest rollout of a cluster can have one, or lack its revert.
 Status RolloutDriver::RecoverPendingUndo(Time now) {
   const auto newest = store_.FindEntries({.open = false, .newest_per_cluster = true});
   if (newest.status().code() == StatusCode::kUnimplemented) return OkStatus();
@@ -75,6 +80,7 @@ Status RolloutDriver::RecoverPendingUndo(Time now) {
       continue;
     }
     DROVER_RETURN_IF_ERROR(ended.status());
+    if (rollout::HasLeftToRevert(*ended)) reverts_due_.insert(id);
     if (!rollout::HasPendingUndo(*ended)) continue;
     undoing_[id] = *std::move(ended);
     DROVER_RETURN_IF_ERROR(Handle(id, {now, rollout::Recovered{}}));
@@ -115,7 +121,35 @@ Status RolloutDriver::Begin(const std::shared_ptr<const rollout::Plan>& plan, co
   return OkStatus();
 }
 
+Status RolloutDriver::EndForRevert(const rollout::Rollout& rollback, rollout::Event observed) {
+  auto& seen = std::get<rollout::Observed>(observed.body);
+  DROVER_ASSIGN_OR_RETURN(const auto history,
+                          LoadHistory(store_, rollback.plan->spec.name, HistoryStartOf(rollback)));
+  const StatusOr<rollout::Plan> plan = rollout::PlanAutomaticRevert(rollback, history, seen.world);
+  seen.no_revert = Message(plan.status());
+  const Status saved = plan.ok() ? store_.SavePlan(*plan) : OkStatus();
+  if (saved.code() != StatusCode::kAlreadyExists) DROVER_RETURN_IF_ERROR(saved);
+  const RolloutId id = rollback.id;
+  DROVER_RETURN_IF_ERROR(Take(rollout::Step(rollback, observed), observed));
+  if (active_.contains(id)) return OkStatus();
+  reverts_due_.insert(id);
+  return BeginRevert(id, observed.at);
+}
+
+Status RolloutDriver::BeginRevert(const RolloutId& rollback, Time now) {
+  const RolloutId id = rollout::IdOfRevert(rollback);
+  Status status = store_.LoadRollout(id).status();
+  if (status.code() == StatusCode::kNotFound) {
+    DROVER_ASSIGN_OR_RETURN(const auto plan, store_.LoadPlan(PlanId(id.str())));
+    status = Begin(plan, plan->created_by, now);
+  }
+  if (status.ok()) reverts_due_.erase(rollback);
+  return status;
+}
+
 Status RolloutDriver::Handle(const RolloutId& id, const rollout::Event& event) {
+  if (reverts_due_.contains(id) && std::holds_alternative<rollout::Observed>(event.body))
+    return BeginRevert(id, event.at);
   if (undoing_.contains(id)) return Take(rollout::Step(undoing_.at(id), event), event);
   const auto it = active_.find(id);
   if (it == active_.end() && std::holds_alternative<rollout::WritesUpdated>(event.body)) {
@@ -123,6 +157,9 @@ Status RolloutDriver::Handle(const RolloutId& id, const rollout::Event& event) {
     return Take(rollout::Step(ended, event), event);
   }
   if (it == active_.end()) return NotFound("no active rollout " + id.str());
+  if (const auto* seen = std::get_if<rollout::Observed>(&event.body);
+      seen != nullptr && it->second.writes.IsReverting() && !Asking(it->second, seen->id).empty())
+    return EndForRevert(it->second, event);
   const std::shared_ptr<const rollout::Plan> plan = it->second.plan;
   const auto& drain = plan->request.drain;
   if (drain && std::holds_alternative<rollout::Asked>(event.body)) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,10 @@ class RolloutDriver {
                                      const rollout::Event& event) const;
   Status Begin(const std::shared_ptr<const rollout::Plan>& plan, const std::string& by, Time now);
 
+  // The plan of a revert is saved before its rollback ends, so any controller can begin it.
+  Status EndForRevert(const rollout::Rollout& rollback, rollout::Event observed);
+  Status BeginRevert(const RolloutId& rollback, Time now);
+
   // rollout_driver_drain.cc
   Status StartDrain(const rollout::DrainRequest& drain, const std::string& by, Time now);
   void CompleteDrains(Time now);
@@ -78,6 +83,7 @@ class RolloutDriver {
   Effects& effects_;
   Observer observer_;
   std::map<RolloutId, rollout::Rollout> active_, undoing_;
+  std::set<RolloutId> reverts_due_;  // rollbacks that have ended, and whose revert may not exist
   ClusterLocks locks_;
   std::map<rollout::ActionId, int> repeated_;  // observations, until one is used
 };

@@ -10,14 +10,14 @@ StatusOr<rollout::WritesUpdated> ReplayEvents(store::RolloutStore& store,
                                               const rollout::Rollout& rollback) {
   constexpr size_t kEventsAtOnce = 1'000;
   rollout::WritesUpdated update;
-  for (uint64_t since = rollback.sequence; update.state == rollout::WritesState::kWaiting;) {
+  for (uint64_t since = rollback.sequence; update.state == rollout::WritesState::kMissing;) {
     DROVER_ASSIGN_OR_RETURN(auto events, store.ListRecords({}, since, kEventsAtOnce));
     if (events.empty()) break;
     since = events.back().sequence;
     for (store::StoredRecord& event : events) {
       auto& fields = event.record.fields;
       if (event.record.kind == "leftover.removed" &&
-          update.state == rollout::WritesState::kWaiting &&
+          update.state == rollout::WritesState::kMissing &&
           rollout::HoldsWritesOf(fields["path"].substr(fields["path"].rfind('/') + 1), rollback))
         update.state = rollout::WritesState::kGivenUp;
       if (event.record.kind != rollout::kWritesKeptEvent || fields["rollback"] != rollback.id.str())
@@ -43,8 +43,8 @@ StatusOr<WritesUpdates> ReadWritesFromEvents(store::RolloutStore& store) {
     if (rollback.status().code() == StatusCode::kDataLoss) continue;
     DROVER_RETURN_IF_ERROR(rollback.status());
     // A later release has stored it, and had finished this migration by then.
-    if (rollback->writes.state != rollout::WritesState::kUnrecorded ||
-        (rollback->plan->undo && rollback->plan->undo->keeps_writes))
+    if (rollback->writes.state() != rollout::WritesState::kNone ||
+        (rollback->plan->undo && rollback->plan->undo->KeepsWrites()))
       break;
     if (!CanKeepWrites(*rollback->plan)) continue;
     DROVER_ASSIGN_OR_RETURN(auto update, ReplayEvents(store, *rollback));

@@ -5,7 +5,7 @@
 #include <deque>
 #include <utility>
 
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 #include "controller/store/rollout_store.h"
 
 namespace drover::driver {

@@ -7,7 +7,7 @@
 
 #include "controller/rollout/action.h"
 #include "controller/rollout/event.h"
-#include "controller/rollout/rollback/planned_copy.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::driver {
 

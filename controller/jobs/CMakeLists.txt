@@ -60,10 +60,11 @@ drover_room(drover_kept_writes
     kept_writes/closed_shard.cc
     kept_writes/cluster_objects.cc
     kept_writes/copy_permissions.cc
-    kept_writes/deferred_indexes.cc
+    kept_writes/copy_run.cc
     kept_writes/index_definition.cc
     kept_writes/keep_plan.cc
     kept_writes/keep_run.cc
+    kept_writes/lifted_settings.cc
     kept_writes/merge.cc
     kept_writes/retained_cluster.cc
     kept_writes/retained_node.cc

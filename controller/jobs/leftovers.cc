@@ -18,7 +18,7 @@
 #include "controller/model/rehearsal_container.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/rollback/backup_retention.h"
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {

@@ -129,8 +129,6 @@ drover_room(drover_rollout
     repair/diagnosis.cc
     repair/repair_plan.cc
     repair/repair_steps.cc repair/restored_backup.cc repair/serving_advice.cc
-    rollback/closed_start.cc
-    rollback/planned_copy.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
     rollback/planned_loss.cc
@@ -145,7 +143,6 @@ drover_room(drover_rollout
     rollback/undo_validation.cc
     rollback/undoing.cc
     rollback/undone.cc
-    rollback/unkept_history.cc
     rollback/unmoved_data.cc
     phases/rolling.cc
     rolling/new_shards.cc
@@ -188,6 +185,10 @@ drover_room(drover_rollout
     route/same_request.cc
     route/situation.cc
     route/image_choice.cc
+    writes/automatic_revert.cc
+    writes/closed_start.cc
+    writes/planned_copy.cc
+    writes/unkept_history.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
 # Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.

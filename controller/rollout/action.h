@@ -115,6 +115,7 @@ struct RegisterRepository {  // → CallEnded
 struct RestoreMetadata {  // → CallEnded, with a sentence in `names` for each refusal
   std::vector<RepositorySpec> repositories;
   std::vector<std::string> closed_indices;
+  bool without_policies = false;  // an ISM job that is attached runs, even on a closed node
   bool operator==(const RestoreMetadata&) const = default;
 };
 // The numbers are stored.

@@ -128,6 +128,15 @@ bool WaitsForTheClusterAlone(const Rollout& rollout) {
   return true;
 }
 
+// No client has reached them, so a revert loses nothing.
+bool OnlyFillsClosedNodes(const Rollout& rollout) {
+  const auto has_started = [](const MemberState& m) {
+    return m.step == MemberStep::kJoined || m.step == MemberStep::kThaw;
+  };
+  return rollout.writes.KeepsNodesClosed() && !rollout.writes.was_opened() &&
+         std::ranges::all_of(rollout.members, has_started);
+}
+
 // On its way to a pause, and all that is left is to wait for a member that is down, or for the
 // cluster that is silent without it.
 bool WaitsForWhoIsDown(const Rollout& rollout) {
@@ -334,7 +343,8 @@ Status CanAsk(const Rollout& rollout, const Asked& asked) {
       }
       return CheckClusterCanReturn(rollout);
     case Request::kHandOver:
-      if (paused || WaitsForTheClusterAlone(rollout)) return OkStatus();
+      if (paused || WaitsForTheClusterAlone(rollout) || OnlyFillsClosedNodes(rollout))
+        return OkStatus();
       return FailedPrecondition("rollout " + id + " is " + state + ", not paused");
     case Request::kWaiveUndo:
       return CanWaiveUndo(rollout, asked);

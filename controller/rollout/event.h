@@ -8,7 +8,7 @@
 
 #include "controller/rollout/action.h"
 #include "controller/rollout/planning/plan.h"
-#include "controller/rollout/retained_writes.h"
+#include "controller/rollout/writes/retained_writes.h"
 
 namespace drover::rollout {
 
@@ -64,6 +64,7 @@ struct OperationEnded {
 struct Observed {
   ActionId id;  // empty: the controller inspected a paused rollout's nodes before a request
   World world;
+  std::string no_revert = {};  // for a rollback that is reverting: why its revert has no plan
 };
 struct SnapshotSeen {
   ActionId id;
@@ -144,7 +145,7 @@ struct Record {
 
 // After the end of a rollback: a copy of its retained writes has ended, or they are given up.
 struct WritesUpdated {
-  WritesState state = WritesState::kWaiting;
+  WritesState state = WritesState::kMissing;
   CopyResult copy = {};
   Record record = {};
 };

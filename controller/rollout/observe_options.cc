@@ -57,6 +57,8 @@ ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout) {
   options.inventory = options.count = observe.with_inventory;
   if (plan.undo && observe.with_hosts) options.returning = plan.members;
   if (plan.undo) options.backup = CopiesOf(plan);
+  // The plan of its revert needs the list of the retained data.
+  if (rollout.writes.IsReverting()) options.request.tier = 2;
   if (observe.with_way_back) {
     options.way_back = {plan.undo ? plan.repository.name : plan.SnapshotRepository(),
                         rollout.SnapshotName(), plan.repository};

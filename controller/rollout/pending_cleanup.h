@@ -54,6 +54,7 @@ class PendingCleanup {
   const RecordedSetting* Find(const std::string& name) const;
   // The original values of the settings that may differ from them.
   Settings SettingsToRestore() const;
+  const SettingTexts& transient() const { return transient_; }
   // The owner's transient settings, if the cluster has lost them.
   SettingTexts LostTransient() const { return transient_lost_ ? transient_ : SettingTexts(); }
   bool HasExclusions() const;

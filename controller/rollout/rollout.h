@@ -19,8 +19,8 @@
 #include "controller/rollout/node/node_state.h"
 #include "controller/rollout/pending_cleanup.h"
 #include "controller/rollout/planning/plan.h"
-#include "controller/rollout/retained_writes.h"
 #include "controller/rollout/wait.h"
+#include "controller/rollout/writes/retained_writes.h"
 
 namespace drover::rollout {
 

@@ -21,8 +21,9 @@
 #include "controller/rollout/phases/starting.h"
 #include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/returning/saving.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/trial/trial_starts.h"
+#include "controller/rollout/writes/automatic_revert.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -55,7 +56,7 @@ void Advance(Engine& e) {
     case Phase::kFinishing:
       return e.steps().finish(e);
     case Phase::kRestoring:
-      return AdvanceRestoring(e);
+      return e.r().writes.IsReverting() ? AdvanceRevert(e) : AdvanceRestoring(e);
     case Phase::kPaused:
       return AdvancePaused(e);
     case Phase::kPlanned:
@@ -252,6 +253,7 @@ struct Dispatch {
       case Phase::kFinishing:
         return e.steps().on_final_observation(e, event);
       case Phase::kRestoring:
+        if (e.r().writes.IsReverting()) return OnObservedForRevert(e, event);
         return OnRestoringObserved(e, event.world);
       default:
         return;
@@ -399,6 +401,8 @@ Rollout NewRollout(std::shared_ptr<const Plan> plan, Time now) {
     Inherit({undo->rollout, undo->settings, undo->policies, undo->exclusions, undo->transient},
             &rollout.cleanup);
   if (plan->request.takeover) Inherit(*plan->request.takeover, &rollout.cleanup);
+  if (const auto& undo = plan->undo; undo && undo->failed)
+    rollout.summary.downtime = Downtime{.from = undo->failed->down_since};
   rollout.plan = std::move(plan);
   return rollout;
 }
@@ -418,8 +422,7 @@ Transition Step(const Rollout& rollout, const Event& event) {
     e.TidyWaits();
     SayLastingWaits(e);
   } else if (const auto* update = std::get_if<WritesUpdated>(&event.body)) {
-    e.r().writes.state = update->state;
-    e.r().writes.copy = update->copy;
+    e.r().writes.Settle(update->state, update->copy);
     if (const Record& said = update->record; !said.kind.empty())
       e.Say(said.kind, said.text, kOwnSlot, said.fields);
   } else if (!rollout.hooks.pending.empty()) {

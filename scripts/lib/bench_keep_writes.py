@@ -98,6 +98,13 @@ def controller_megabytes() -> float:
     return sum(map(int, re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{pid}/status").read_text(encoding="utf-8")))) / 1000
 
 
+def copy_seconds(log: TextIO) -> float:
+    """As the last rollback has printed it, with the start of the temporary node."""
+    log.flush()
+    duration = re.findall(r"Copied the writes +(.*)", Path(log.name).read_text(encoding="utf-8"))[-1]
+    return sum(float(number) * (60 if unit == "min" else 1) for number, unit in re.findall(r"([\d.]+) (s|min)", duration))
+
+
 def measure(size: Size, log: TextIO) -> tuple[list[Row], float]:
     """Also returns the peak memory."""
     clusters.bring_up(NAME, STOCK_FROM, [HOST], 1, "512m", "plain", None, "opensearch", prepare=with_stock_jvm)
@@ -111,7 +118,7 @@ def measure(size: Size, log: TextIO) -> tuple[list[Row], float]:
     restart = opened - stopped
     client = searching()
     drover(log, "rollback")
-    ended, memory = time.time(), controller_megabytes()
+    memory, copy = controller_megabytes(), copy_seconds(log)
     stopped, opened = client.longest_gap()
     downtime = opened - stopped
     verify(size)
@@ -121,9 +128,9 @@ def measure(size: Size, log: TextIO) -> tuple[list[Row], float]:
     if size.before:
         rows += [(what, f"{downtime:.1f}", "", True), ratio_row(f"{size.label}: rollback / restart", downtime / restart, DOWNTIME_AIM)]
     else:
-        copy, reindex = ended - opened, reindex_seconds(size.appended)
+        reindex = reindex_seconds(size.appended)
         rows += [(what, f"{downtime:.1f}", f"≤ {APPENDED_SECONDS}", downtime <= APPENDED_SECONDS),
-                 (f"{size.label}: the copy after the opening, and _reindex, seconds", f"{copy:.1f}, {reindex:.1f}", "", True),
+                 (f"{size.label}: the copy, and _reindex, seconds", f"{copy:.1f}, {reindex:.1f}", "", True),
                  ratio_row(f"{size.label}: copy / _reindex", copy / reindex, COPY_AIM)]
     local.remove(HOST)
     clusters.remove(NAME)

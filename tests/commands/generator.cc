@@ -44,6 +44,8 @@ class Generator {
       sequence_.goal = OneOf({"upgrade", "upgrade", "patch", "rollback", "rollback"});
     AddRareSteps();
     if (sequence_.seed % 3 == 0) sequence_.steps.insert(sequence_.steps.begin(), {"race logs"});
+    if (sequence_.seed % 5 == 0)
+      sequence_.steps.insert(sequence_.steps.begin(), {"damage retained data"});
     return std::move(sequence_);
   }
 

@@ -57,7 +57,10 @@ class CountedWatch final : public grpc::experimental::Interceptor {
     VirtualTime::Get().Update([](Activity& now) { ++now.watches; });
   }
   ~CountedWatch() override {
-    VirtualTime::Get().Update([](Activity& now) { --now.watches; });
+    VirtualTime::Get().Update([](Activity& now) {
+      --now.watches;
+      now.is_switching = false;
+    });
   }
   CountedWatch(const CountedWatch&) = delete;
   CountedWatch& operator=(const CountedWatch&) = delete;
@@ -110,6 +113,10 @@ struct Installation::Controller {
     coordinator->SubscribeRecords([&self](const store::StoredRecord& stored) {
       const auto lock = VirtualTime::Get().Lock();
       if (stored.record.kind.starts_with("campaign.")) self.campaign_runs_.reset();
+      if (stored.record.kind == "rollback.reverting") {
+        self.automatic_revert_ = stored.record.fields.at("revert");
+        VirtualTime::Get().Update([](Activity& now) { now.is_switching = now.watches > 0; });
+      }
       if (stored.record.kind == "rollout.state")
         self.NoteState(stored.rollout.str(), stored.record.fields.at("to"));
     });
@@ -205,8 +212,9 @@ void Installation::NoteState(const std::string& rollout, const std::string& stat
   if (std::ranges::count(rollout_ids_, rollout) == 0) rollout_ids_.push_back(rollout);
   states_[rollout] = state;
   if (kEnded.contains(state)) states_.erase(rollout);
-  const auto checking =
-      std::ranges::count_if(states_, [](const auto& one) { return one.second == "CHECKING"; });
+  const auto checking = std::ranges::count_if(states_, [this](const auto& one) {
+    return one.second == "CHECKING" && one.first != automatic_revert_;
+  });
   VirtualTime::Get().Update(
       [checking](Activity& now) { now.blocked = static_cast<int>(checking); });
 }
@@ -253,7 +261,8 @@ void Installation::RunCaller(const std::function<void(cli::Interrupts&)>& caller
   uint64_t seen = 0;
   for (Activity now = clock.AwaitQuiet(); now.commands + now.watches > 0;
        now = clock.AwaitQuiet(seen)) {
-    const bool watches = now.commands > 0 && now.watches > 0 && !is_interrupted && IsWorking();
+    const bool watches =
+        now.commands > 0 && now.watches > 0 && !now.is_switching && !is_interrupted && IsWorking();
     seen = 0;
     if (watches && (Now() >= limit || (during && !during()))) {
       is_interrupted = interrupts.Trigger();

@@ -78,6 +78,7 @@ class Installation {
   // The coordinator's thread changes these three, under the lock of the world.
   std::vector<std::string> rollout_ids_;       // oldest first
   std::map<std::string, std::string> states_;  // of the open ones
+  std::string automatic_revert_;               // the latest
   std::optional<bool> campaign_runs_;          // no value: it may have changed
 };
 

@@ -7,7 +7,7 @@
 namespace drover::commands {
 namespace {
 
-constexpr int kRolledBack = 6, kProblems = 10;
+constexpr int kReverted = 4, kRolledBack = 6, kProblems = 10;
 
 bool IsAnyOf(const std::string& command, std::initializer_list<const char*> names) {
   return std::ranges::any_of(names, [&command](const std::string& name) {
@@ -147,6 +147,8 @@ void Oracle::BeforeCommand() {
     nodes_before_.push_back({host.file_image(), host.Facts().version, host.changes().starts});
   present_before_.clear();
   if (site_.cluster.HasManager()) present_before_ = site_.cluster.Documents();
+  const auto is_closed = [](const SimHost& host) { return host.closed(); };
+  has_answered_ = site_.cluster.HasManager() && std::ranges::none_of(site_.hosts, is_closed);
 }
 
 void Oracle::AcceptLoss(const std::string& rollout, const std::string& output) {
@@ -181,6 +183,7 @@ void Oracle::OnStarted(const std::string& rollout, const std::string& command,
   if (absl::StrContains(result.output, "can no longer be kept")) GiveUpRetained();
   if (absl::StrContains(result.output, "Roll back shop") && !rolled_back_at_)
     rolled_back_at_ = started_at_;
+  if (absl::StrContains(result.output, "\nNot rolled back: ")) rolled_back_at_.reset();
 }
 
 void Oracle::CheckImages(Rule rule, const Goal& goal, const std::string& output) {
@@ -288,6 +291,18 @@ void Oracle::CheckExitCode(const std::string& command, const Result& result) {
   }
 }
 
+// A rollback is all or nothing.
+void Oracle::CheckWhole(const std::string& command, const Result& result) {
+  const auto has = [&command](const char* text) { return absl::StrContains(command, text); };
+  const bool has_ended = result.exit == 0 || result.exit == kReverted || result.exit == kProblems;
+  if (!IsAnyOf(command, {"rollback", "rollout rollback"}) || !has_answered_ || was_working_ ||
+      !has_ended || has(" --accept-loss") || has(" --discard-writes") || has(" --detach") ||
+      drover_.rollout_ids().size() == rollouts_before_)
+    return;
+  Judge(Rule::kWhole, site_.cluster.IsOpen() && MissingDocuments() <= missing_before_,
+        "the cluster answered before the rollback, and no version serves everything now");
+}
+
 bool Oracle::AfterCommand(const std::string& command, const Result& result) {
   const std::vector<std::string>& ids = drover_.rollout_ids();
   if (ids.size() > rollouts_before_) OnStarted(ids.back(), command, result);
@@ -316,6 +331,7 @@ bool Oracle::AfterCommand(const std::string& command, const Result& result) {
   }
   if (ShowsBlock(result.output) && !OnlyShows(command))
     Judge(Rule::kBlock, result.exit != 0, "it exits with 0, and one of its checks blocks");
+  CheckWhole(command, result);
   return CheckSuccess(command, result);
 }
 

@@ -65,6 +65,7 @@ class Oracle {
   void CheckImages(Rule rule, const Goal& goal, const std::string& output);
   void CheckRepair(const std::string& version, const std::string& output);
   void CheckAbort();
+  void CheckWhole(const std::string& command, const Result& result);
   void CheckExitCode(const std::string& command, const Result& result);
 
   const Site& site_;
@@ -86,7 +87,7 @@ class Oracle {
   Time started_at_;
   bool was_working_ = false;
   std::set<Document> unseen_;  // of before the command, which a client has missed during it
-  bool has_raced_ = false;
+  bool has_raced_ = false, has_answered_ = false;
   std::map<std::string, std::vector<Document>> present_before_;  // by index
 };
 

@@ -271,6 +271,7 @@ void Owner::JudgeWatching() {
 
 void Owner::Heal() {
   site.older_agents.clear();
+  site.is_retained_damaged = site.is_copy_stalled = false;
   for (SimHost& host : site.hosts) {
     drover.hosts().SetReachable(host.name(), true);
     std::erase_if(host.faulty_builds,

@@ -176,6 +176,8 @@ class Player {
       site_.has_marks = false;
     } else if (line == "damage retained data") {
       site_.is_retained_damaged = true;
+    } else if (line == "stall copy") {
+      site_.is_copy_stalled = true;
     } else if (line == "lock repository" || line == "unlock repository") {
       site_.is_repository_readable = verb == "unlock";
     } else if (verb == "race" && words.size() == 2) {

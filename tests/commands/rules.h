@@ -23,6 +23,7 @@ enum class Rule : uint8_t {
   kLoss,
   kLossCount,
   kOutdated,
+  kWhole,
   kClosed,
   kRefusal,
   kStatus,
@@ -38,10 +39,10 @@ enum class Rule : uint8_t {
 };
 
 inline constexpr std::array kRuleNames = {
-    "upgrade",       "rollback", "abort",   "revert", "restart",     "backup",   "repair",
-    "nothing to do", "block",    "serving", "loss",   "loss count",  "outdated", "closed",
-    "refusal",       "status",   "printed", "paste",  "same advice", "advice",   "watching",
-    "dead end",      "repeat",   "goal",    "script"};
+    "upgrade",       "rollback", "abort",   "revert",  "restart",    "backup",      "repair",
+    "nothing to do", "block",    "serving", "loss",    "loss count", "outdated",    "whole",
+    "closed",        "refusal",  "status",  "printed", "paste",      "same advice", "advice",
+    "watching",      "dead end", "repeat",  "goal",    "script"};
 static_assert(kRuleNames.size() == static_cast<size_t>(Rule::kScript) + 1);
 
 inline std::string Name(Rule rule) { return kRuleNames.at(static_cast<size_t>(rule)); }

@@ -59,7 +59,7 @@ class Site {
   std::set<std::string> older_agents;  // their hosts
   bool is_repository_readable = true;
   bool has_marks = true;  // no rollback can keep a write without them
-  bool is_retained_damaged = false;
+  bool is_retained_damaged = false, is_copy_stalled = false;
   std::string busy_index;  // a client writes to it at each step of a rollback
   std::function<void(Document)> on_shipped;
   // By host, the start time of a container that was removed. The next start is of a new one.

@@ -6,7 +6,7 @@
 
 #include "controller/driver/find_rollout.h"
 #include "controller/jobs/kept_writes/keep_plan.h"
-#include "controller/rollout/rollback/closed_start.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::commands {
 namespace {
@@ -43,12 +43,13 @@ StatusOr<std::optional<rollout::CopyResult>> SiteCopier::Perform(const rollout::
       return FailedPrecondition("its temporary node has exited with code 1");
     retained[host.index()] = data->second.volume;
   }
+  if (site.is_copy_stalled) return FailedPrecondition("the copy has made no progress");
   ended->is_open = StartsClosed(rollback) && site.cluster.IsOpen();
   if (ended->is_open) return FailedPrecondition("the cluster is open to clients");
   if (!site.cluster.HasManager()) return Unavailable("connection refused");
   if (reads_marks) {
     ended->backup = site.cluster.Marks();
-    return std::optional(rollback.writes.copy);
+    return std::optional(rollout::CopyResult());
   }
   // A repair has not seen the cluster, whose volume backups keep its UUID.
   const std::string uuid = plan.ClusterUuid().empty() ? site.cluster.uuid() : plan.ClusterUuid();
@@ -59,21 +60,24 @@ void SiteCopier::Copy(const rollout::Rollout& rollback, const rollout::ActionId&
                       rollout::CopyStage stage, Report report) {
   if (stage == rollout::CopyStage::kPrepare) return;
   const auto lock = VirtualTime::Get().Lock();
-  VirtualTime::Get().schedule().After(kCopyTime, [=, this, is_stopped = is_stopped_] {
-    if (*is_stopped) return;
-    const auto open = store_.LoadUnfinished().value();
-    const auto now = std::ranges::find(open, rollback.id, &rollout::Rollout::id);
-    if (now == open.end() ||
-        std::ranges::count(now->outstanding, id, &rollout::Outstanding::id) == 0)
-      return;
-    rollout::CopyEnded ended{id, rollback.writes.copy};
-    const auto copy = Perform(rollback, stage, &ended);
-    if (copy.ok() && !copy->has_value()) return Copy(rollback, id, stage, report);
-    if (copy.ok()) ended.copy = copy->value_or(ended.copy);
-    ended.error = Message(copy.status());
-    ended.may_pass = copy.status().code() == StatusCode::kUnavailable;
-    report(std::move(ended));
-  });
+  const bool is_stalled =
+      std::ranges::find(fleet_.sites, rollback.plan->spec.name, &Site::name)->is_copy_stalled;
+  VirtualTime::Get().schedule().After(
+      is_stalled ? rollout::kLongestCopyStall : kCopyTime, [=, this, is_stopped = is_stopped_] {
+        if (*is_stopped) return;
+        const auto open = store_.LoadUnfinished().value();
+        const auto now = std::ranges::find(open, rollback.id, &rollout::Rollout::id);
+        if (now == open.end() ||
+            std::ranges::count(now->outstanding, id, &rollout::Outstanding::id) == 0)
+          return;
+        rollout::CopyEnded ended{id};
+        const auto copy = Perform(rollback, stage, &ended);
+        if (copy.ok() && !copy->has_value()) return Copy(rollback, id, stage, report);
+        if (copy.ok()) ended.copy = copy->value_or(ended.copy);
+        ended.error = Message(copy.status());
+        ended.may_pass = copy.status().code() == StatusCode::kUnavailable;
+        report(std::move(ended));
+      });
 }
 
 void SiteCopier::Stop() {

@@ -21,6 +21,7 @@ struct Activity {
   int callers = 0;  // commands and API calls that are in Wait
   int watches = 0;  // open streams of the API
   int commands = 0;
+  bool is_switching = false;  // a watch, from a failed rollback to its revert
   uint64_t changes = 1;
 };
 

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "controller/model/version.h"
+#include "controller/rollout/writes/automatic_revert.h"
 
 namespace drover::simulation {
 namespace {
@@ -361,6 +362,8 @@ void Promises::OnVolumeOpened(const std::string& member, const std::string& befo
 }
 
 void Promises::OnCommitted(const rollout::Rollout& rollout) {
+  if (rollout.plan->undo && rollout.plan->StopsAll() && rollout.plan->Target() != wanted_version_)
+    OnNextRollout(rollout.plan->Target());  // an automatic revert
   hooks_.OnCommitted(rollout);
   CheckWaits(rollout);
   CheckOrder(rollout);
@@ -371,7 +374,8 @@ void Promises::OnCommitted(const rollout::Rollout& rollout) {
   if (rollout.phase == Phase::kRestoring && rollout.phase != last_phase_) {
     restoring_since_ = schedule_.now();
   }
-  if (Rests(rollout) && rollout.phase != last_phase_) CheckRest(rollout);
+  if (Rests(rollout) && rollout.phase != last_phase_ && !HasLeftToRevert(rollout))
+    CheckRest(rollout);
   last_phase_ = rollout.phase;
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/rollout/writes/automatic_revert.h"
 #include "controller/store/store.h"
 #include "tests/simulation/sim_controller.h"
 #include "tests/simulation/simulation.h"
@@ -80,6 +81,7 @@ class Simulation {
   void CheckClosedNodes();
   void PlanRevert(const rollout::Rollout& upgrade);
   void CheckUndo();
+  bool MayLoseWrites();
   void ScheduleFaults();
   void Begin(const Fault& fault);
   void Finish(const Fault& fault);
@@ -142,11 +144,20 @@ class Simulation {
         second_ && !second_->stopped() && (first_.stopped() || second_->epoch() > first_.epoch());
     return second ? *second_ : first_;
   }
-  bool Begun() { return plan_ != nullptr && Active().rollout().id.str() == plan_->id.str(); }
-  bool Ended() { return Begun() && rollout::HasEnded(Active().rollout().phase); }
-  std::string WantedVersion() const {
-    return scenario_.restart || (scenario_.undo > 0 && !scenario_.revert) ? kOldVersion
-                                                                          : NewVersion();
+  // The automatic revert of the plan has taken its place.
+  bool Reverts() {
+    return Active().rollout().plan != nullptr && Active().rollout().plan->RevertsAutomatically();
+  }
+  bool Begun() {
+    return plan_ != nullptr && (Active().rollout().id.str() == plan_->id.str() || Reverts());
+  }
+  bool Ended() {
+    const rollout::Rollout& rollout = Active().rollout();
+    return Begun() && rollout::HasEnded(rollout.phase) && !HasLeftToRevert(rollout);
+  }
+  std::string WantedVersion() {
+    const bool goes_back = scenario_.undo > 0 && !scenario_.revert && !Reverts();
+    return scenario_.restart || goes_back ? kOldVersion : NewVersion();
   }
   std::string WantedImage(const std::string& version) const {
     const std::string tag = scenario_.built ? "built" : version;

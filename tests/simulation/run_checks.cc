@@ -3,7 +3,7 @@
 #include <string_view>
 #include <utility>
 
-#include "controller/rollout/rollback/closed_start.h"
+#include "controller/rollout/writes/closed_start.h"
 #include "tests/simulation/run.h"
 
 namespace drover::simulation {

@@ -5,9 +5,9 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/planning/windows.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/writes/closed_start.h"
 #include "tests/simulation/run.h"
 
 namespace drover::simulation {

@@ -1,9 +1,9 @@
 // Runs that are undone: an undisturbed rollout, then its rollback among the faults.
 #include <algorithm>
-#include "controller/rollout/rollback/closed_start.h"
-#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/writes/closed_start.h"
+#include "controller/rollout/writes/planned_copy.h"
 #include "tests/simulation/run.h"
 
 namespace drover::simulation {
@@ -55,13 +55,21 @@ void Simulation::PlanUndo() {
   const rollout::Rollout undone = first_.rollout();
   // Of every other one the plan is made while nobody can say what the snapshot holds.
   if (scenario_.seed % 2 == 0) world.way_back = cluster_.Snapshot(undone.SnapshotName());
-  const auto request = rollout::UndoRequest(undone, scenario_.undo, world);
+  auto request = rollout::UndoRequest(undone, scenario_.undo, world);
   if (!request.ok()) return promises_.Violated("no way back: " + request.status().ToString());
+  request->accept_loss = scenario_.external_files || scenario_.seed % 7 == 3;
+  cluster_.rejects_copy = has_shipper && scenario_.seed % 5 == 2;
   const auto plan = rollout::MakeUndoPlan(PlanId(NextRolloutId()), *request, undone,
                                           SpecOf(scenario_), world, {});
   if (!plan.ok()) return promises_.Violated("no plan back: " + plan.status().ToString());
   promises_.OnUndo(scenario_.undo, kOldVersion);
   ContinueWith(*plan);
+}
+
+// If the cluster answered before the rollback, that needs the owner's consent. Without a container,
+// nothing shows whether clients have reached a node.
+bool Simulation::MayLoseWrites() {
+  return plan_->request.accept_loss || Active().rollout().writes.was_opened();
 }
 
 bool Simulation::LacksShippedWrites() {
@@ -78,17 +86,21 @@ void Simulation::ShipperWrites() {
   if (!document) return;
   shipped_.push_back(*document);
   if (cluster_.Health().status == "red" || !LacksShippedWrites()) return;
-  const rollout::RetainedWrites& writes = Active().rollout().writes;
-  const bool has_failed = writes.state == rollout::WritesState::kWaiting &&
-                          writes.closing != rollout::Closing::kFilling &&
-                          !writes.copy.problems.empty();
-  if (!has_failed) promises_.Violated("a client has reached the cluster before its writes");
+  if (!MayLoseWrites() || Active().rollout().writes.state() != rollout::WritesState::kMissing)
+    promises_.Violated("a client has reached the cluster before its writes");
 }
 
 // No cluster stays closed unannounced.
 void Simulation::CheckClosedNodes() {
   const rollout::Rollout& rollout = Active().rollout();
   if (!Begun() || (rollout.phase != Phase::kPaused && !Ended())) return;
+  const auto was_away = [this](const auto& host) {
+    return promises_.host_outages(host->index()).Lasted(Millis(1), begun_, schedule_.now());
+  };
+  if (rollout.writes.KeepsNodesClosed() && HasReplacedData(rollout) && !MayLoseWrites() &&
+      rollout.plan->undo->KeepsWrites() && !HasHold(rollout, rollout::PauseCause::kOperator) &&
+      std::ranges::none_of(hosts_, was_away) && !Restored())
+    promises_.Violated("11: the rollback is paused, and could be reverted: " + rollout.reason);
   for (const auto& each : hosts_) {
     if (!each->closed() || !each->running()) continue;
     if (Ended()) promises_.Violated(Name(rollout.phase) + " and " + each->node() + " is closed");
@@ -136,14 +148,18 @@ void Simulation::CheckUndo() {
   const bool says_so = !DescribeUnkeptWrites(Active().rollout()).empty();
   if (phase == Phase::kRolledBack && LacksShippedWrites() && !says_so)
     promises_.Violated("rolled back, and nobody says that a write was not kept");
+  if (phase == Phase::kRolledBack && LacksShippedWrites() && !MayLoseWrites())
+    promises_.Violated("11: neither version serves everything");
   if (!scenario_.faults.empty() || forgot_) return;
-  if (says_so) promises_.Violated("undisturbed, and not every write was kept");
+  if (says_so && !cluster_.rejects_copy)
+    promises_.Violated("undisturbed, and not every write was kept");
   if (phase != Phase::kRolledBack) {
     promises_.Violated("undisturbed and not ROLLED_BACK but " + Name(phase) + ": " +
                        Active().rollout().reason);
   }
   if (!cluster_.Whole()) promises_.Violated("undisturbed, rolled back and not green");
   if (resumes_ > 0) promises_.Violated("undisturbed and paused");
+  if (Reverts()) return;
   size_t changed = 0;
   bool edited = false;
   for (const auto& each : hosts_) {

@@ -16,7 +16,7 @@
 #include "controller/model/observation.h"
 #include "controller/rollout/action.h"
 #include "controller/rollout/planning/inventory.h"
-#include "controller/rollout/retained_writes.h"
+#include "controller/rollout/writes/retained_writes.h"
 #include "tests/simulation/random.h"
 #include "tests/simulation/schedule.h"
 
@@ -65,6 +65,7 @@ class SimCluster {
   // its data is that of another cluster.
   bool Refuses(int i, const std::string& version) const;
   // A client creates an index whenever a node leaves. It gets the oldest version of the others.
+  bool rejects_copy = false;  // after its first document
   bool creates_indexes = false;
 
   // What clients do (sim_clients.cc). Such an index has one shard.

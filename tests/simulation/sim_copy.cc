@@ -42,16 +42,23 @@ std::optional<rollout::CopyResult> SimCluster::CopyWrites(const std::map<int, Vo
         known = &shard;
     }
   }
-  rollout::CopyResult copy{.is_final = true};
+  rollout::CopyResult copy;
   if (last == nullptr) return copy;
-  if (mirrors && last->uuid != uuid) {
-    if (!last->shards.empty()) copy = {.problems = {"it is of a cluster that has started empty"}};
+  // A restore from the snapshot keeps the time at which an index was created.
+  const auto is_retained = [last](const Shard& shard) {
+    return std::ranges::any_of(last->shards, [&shard](const Shard& one) {
+      return one.index == shard.index && one.created_at == shard.created_at;
+    });
+  };
+  if (mirrors && last->uuid != uuid && std::ranges::none_of(shards_, is_retained)) {
+    if (!last->shards.empty())
+      copy = {.losses = {{"", "it is of a cluster that has started empty"}}};
     return copy;
   }
   for (const Shard& wanted : last->shards) {
     const Shard* source = newest[wanted.Name()];
     if (source == nullptr) {
-      if (!wanted.is_new) copy.problems.push_back(wanted.index + ": no node has a copy of a shard");
+      if (!wanted.is_new) copy.losses.push_back({wanted.index, "no node has a copy of a shard"});
       continue;
     }
     if (!Indexes().contains(wanted.index)) CreateIndex(wanted.index, wanted.replicas);
@@ -61,8 +68,12 @@ std::optional<rollout::CopyResult> SimCluster::CopyWrites(const std::map<int, Vo
       };
       if (std::ranges::any_of(shards_, has_it)) continue;
       Shard* target = ShardFor(wanted.index, id);
+      if (rejects_copy && copy.copied > 0) {
+        copy.losses.push_back({wanted.index, "the older version has rejected writes", 1});
+        break;
+      }
       if (target == nullptr) {
-        copy.problems.push_back(wanted.index + ": a primary shard is not active");
+        copy.losses.push_back({wanted.index, "a primary shard is not active", 0, true});
         break;
       }
       target->documents.push_back(id);

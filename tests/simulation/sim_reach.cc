@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <utility>
-#include "controller/rollout/rollback/closed_start.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::simulation {
 namespace {

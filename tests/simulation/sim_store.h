@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/rollout/writes/automatic_revert.h"
 #include "controller/store/rollout_store.h"
 #include "tests/simulation/standbys/machine.h"
 
@@ -103,6 +104,8 @@ class SimStore final : public store::RolloutStore {
   Status Write(rollout::Rollout* next, Time at, const std::vector<rollout::Record>& records,
                std::vector<store::StoredRecord>* new_records) {
     DROVER_RETURN_IF_ERROR(inner_.Commit(next, at, records, new_records));
+    // It has only handed the undo of its hooks to its revert.
+    if (committed_.id == rollout::IdOfRevert(next->id)) return OkStatus();
     committed_ = *next;
     on_commit_(committed_);
     return OkStatus();

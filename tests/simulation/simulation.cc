@@ -272,18 +272,18 @@ Outcome Simulation::Run() {
   schedule_.At(begun_ + kCalm + (waits ? kLongWait : Millis(0)), [this] { Calm(); });
   int events = 0;
   // After the end the world runs on until it is calm and what was started has come up.
-  std::optional<Time> until;
+  Time until = Time::max();
   while (promises_.violation().empty() && !schedule_.empty()) {
-    if (Ended() && (calm_ || !HasFaults()) && !until) {
+    if (Ended() && (calm_ || !HasFaults()) && until == Time::max()) {
       until = schedule_.now() + Millis(180'000);
     }
-    if (!Ended()) until.reset();  // the other controller is in charge now
+    if (!Ended()) until = Time::max();  // the other controller is in charge now
     if (Ended() && !std::exchange(judged_, true)) {
       outlived_ = second_ && !first_.stopped() && !second_->stopped();
       const Phase reached = scenario_.undo > 0 ? Phase::kRolledBack : Phase::kSucceeded;
       if (Active().rollout().phase == reached) CheckSuccess();
     }
-    if (until && (schedule_.now() > *until || !HasFaults())) break;
+    if (until != Time::max() && (schedule_.now() > until || !HasFaults())) break;
     if (++events > kMaxEvents * (group_ ? 2 : 1) || schedule_.now() - begun_ > kEnd) {
       promises_.Violated(
           "the rollout does not come to an end: " + Name(Active().rollout().phase) +

@@ -271,6 +271,15 @@ export function planScreen(id) {
               busy ? 'Checking…' : 'Check again',
             ),
           rollback &&
+            made.keeps_writes &&
+            !rollback.accept_loss &&
+            may('RolloutService/RollBackRollout') &&
+            h(
+              'button',
+              { key: 'accept', disabled: busy, onclick: () => renew({ accept_loss: true }) },
+              'Plan it with the writes that can be kept',
+            ),
+          rollback &&
             (made.keeps_writes || blocking.some(({ id }) => id === 'B12')) &&
             may('RolloutService/RollBackRollout') &&
             h(

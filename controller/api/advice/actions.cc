@@ -19,6 +19,7 @@
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rolling/skipping.h"
+#include "controller/rollout/writes/automatic_revert.h"
 
 namespace drover::api {
 namespace {
@@ -141,6 +142,15 @@ class Offer {
         printed::RollbackOf(id) + (wanted == 0 ? "" : " --tier " + std::to_string(wanted)),
         CostOfRollback(upgrade == nullptr ? rollout_ : *upgrade, *method));
     actions_.back().set_kind(kind);
+  }
+
+  // After an automatic revert.
+  void RollBackAtAnyPrice() {
+    const std::optional<rollout::Undo>& undo = rollout_.plan->undo;
+    if (!undo || !undo->failed || !Choose(undo->rollout)) return;
+    if (undo->failed->losses.empty())
+      return RollBack("To try again, after your fix.", undo->rollout);
+    Add(pb::ACTION_PURPOSE_ROLL_BACK, "To go back without them.", undo->failed->command);
   }
 
   // When a repair cannot start the version that an upgrade has installed.
@@ -318,6 +328,10 @@ bool LeftOldNodes(const Rollout& rollout) {
 }
 
 void AddFailed(const Rollout& rollout, Offer* offer) {
+  if (HasLeftToRevert(rollout)) {
+    return offer->Add(pb::ACTION_PURPOSE_WATCH, "Follows its revert.",
+                      printed::Request("watch", rollout::IdOfRevert(rollout.id).str()));
+  }
   if (rollout.plan->request.repair) {
     offer->Add(pb::ACTION_PURPOSE_DIAGNOSE, "Diagnoses the nodes again.",
                printed::Repair(rollout.plan->spec.name));
@@ -410,7 +424,8 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
       offer.Show();
       if (rollout.phase == Phase::kSucceeded && offer.CanRollBack()) offer.RollBack();
       offer.Revert();
-      if (rollout.writes.state == rollout::WritesState::kWaiting && !rollout.writes.copy.is_final) {
+      offer.RollBackAtAnyPrice();
+      if (rollout.writes.CanKeepMore()) {
         offer.Add(pb::ACTION_PURPOSE_KEEP_WRITES, "Copies the writes that it has set aside.",
                   printed::KeepWrites(rollout.plan->spec.name));
       }

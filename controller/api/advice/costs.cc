@@ -6,8 +6,8 @@
 
 #include "common/base/words.h"
 #include "controller/rollout/planning/snapshots/restore_obstacles.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::api {
 namespace {
@@ -95,7 +95,7 @@ std::string CostOfRollback(const Rollout& upgrade, rollout::RollbackMethod metho
 }
 
 std::string CostOfRevert(const Rollout& rollback) {
-  if (IsClosed(rollback) && !rollback.writes.was_opened) return "loses nothing";
+  if (IsClosed(rollback) && !rollback.writes.was_opened()) return "loses nothing";
   return rollback.plan->StopsAll() ? "stops the cluster, and loses any writes since the rollback"
                                    : "restarts the rebuilt nodes, and loses nothing";
 }

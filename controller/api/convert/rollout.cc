@@ -13,9 +13,10 @@
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/snapshots/backup.h"
-#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/writes/automatic_revert.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::api {
 namespace {
@@ -367,7 +368,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
     out->set_tier(Count(plan.undo->tier));
     out->set_loss(plan.undo->loss);
     if (CanKeepWrites(plan)) out->set_can_keep_writes(true);
-    if (plan.undo->keeps_writes) out->set_keeps_writes(true);
+    if (plan.undo->KeepsWrites()) out->set_keeps_writes(true);
     out->set_reverts(plan.undo->reverts);
   }
 }
@@ -420,6 +421,8 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   }
   out->set_sequence(rollout.sequence);
   OutcomeToProto(rollout, out);
+  if (HasLeftToRevert(rollout)) out->set_reverted_by(rollout::IdOfRevert(rollout.id).str());
+  if (plan.RevertsAutomatically()) out->set_automatic(true);
   for (const std::string& text : DescribeUnkeptWrites(rollout)) {
     pb::StackProblem& shown = *out->add_problems();
     shown.set_text(text);

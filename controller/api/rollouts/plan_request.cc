@@ -81,6 +81,7 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
     rollback->set_id(plan.Reverts() ? plan.undo->reverts : plan.undo->rollout);
     rollback->set_revert(plan.Reverts());
     if (asked.discard_writes) rollback->set_discard_writes(true);
+    if (asked.accept_loss) rollback->set_accept_loss(true);
     // The planned tier, because another one could lose more data.
     if (!plan.Reverts()) rollback->set_tier(static_cast<uint32_t>(plan.undo->tier));
     return add_waivers(rollback);

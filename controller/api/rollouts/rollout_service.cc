@@ -73,9 +73,9 @@ StatusOr<std::optional<rollout::Rollout>> InspectForRollback(const jobs::Parts& 
 Status PlanRollback(const jobs::Parts& parts, const Caller& caller,
                     pb::RollBackRolloutRequest request, pb::RollBackRolloutResponse* response) {
   if (request.unattended() && (request.revert() || request.tier() > 0 || request.waive_size() > 0 ||
-                               request.discard_writes()))
+                               request.discard_writes() || request.accept_loss()))
     return InvalidArgument(
-        "unattended cannot be combined with revert, tier, waive or discard_writes");
+        "unattended cannot be combined with revert, tier, waive, discard_writes or accept_loss");
   DROVER_ASSIGN_OR_RETURN(const auto undone, InspectForRollback(parts, &request));
   rollout::PlanRequest wanted;
   wanted.cluster = request.cluster();
@@ -89,6 +89,7 @@ Status PlanRollback(const jobs::Parts& parts, const Caller& caller,
   wanted.tier = static_cast<int>(std::min(request.tier(), 9U));
   wanted.unattended = request.unattended();
   wanted.discard_writes = request.discard_writes();
+  wanted.accept_loss = request.accept_loss();
   wanted.waivers = WaiversOf(request, caller.name);
   if (!request.ends().empty()) wanted.takeover = rollout::Takeover{request.ends()};
   if (!wanted.waivers.empty())
@@ -110,6 +111,7 @@ Status FindRouteFor(const jobs::Parts& parts, const Caller& caller,
     DROVER_RETURN_IF_ERROR(Authorize(caller, "RolloutService/RollBackRollout"));
     goal.kind = rollout::Kind::kRollback;
     goal.discard_writes = request.discard_writes();
+    goal.accept_loss = request.accept_loss();
   } else if (!goal.repair) {
     DROVER_ASSIGN_OR_RETURN(goal, ReadPlanRequest(caller, request.goal()));
   }

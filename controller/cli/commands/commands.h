@@ -86,7 +86,7 @@ struct RollBackArgs {
   bool may_continue = false;
   std::string ends = {};  // as in PlanArgs
   AdminCertificateArgs admin = {};
-  bool keep_writes = false, discard_writes = false;
+  bool keep_writes = false, discard_writes = false, accept_loss = false;
 };
 Exit RollBack(Session& session, const RollBackArgs& args);
 void AddRollBackOptions(ArgParser* sub, RollBackArgs& args);

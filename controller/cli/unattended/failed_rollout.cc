@@ -70,6 +70,8 @@ RunFailure RollBackWithoutLoss(Session& session, const v1::Rollout& rollout) {
     return {Exit::kRolledBack,
             failed + "; Drover has rolled back to " + rollout.from_version() +
                 (exit == Exit::kOk ? "" : ", with problems: drover status " + rollout.cluster())};
+  if (exit == Exit::kFailed)
+    return {exit, failed + "; its rollback has failed too: drover rollout show " + plan->id()};
   return {exit == Exit::kWatchEnded ? exit : Exit::kPaused,
           failed + "; its rollback has not finished: drover status " + rollout.cluster()};
 }

@@ -50,12 +50,13 @@ class RolloutWatch {
           std::ranges::count(message.events(), "cluster.error", &v1::Event::kind) > 0;
       const bool is_over = Take(message);
       login_is_refused_ = !is_over && may_have_error && local::RefusesLogin(session_, rollout_);
-      has_stopped_ = is_over && !HasReachedTarget(rollout_);
+      has_stopped_ = is_over && !HasReachedTarget(rollout_) && !rollout_.has_reverted_by();
       if (has_stopped_) cluster_ = FetchClusterNow(session_, rollout_.cluster());
       return is_over || login_is_refused_;
     });
     if (end != FollowEnd::kOver)
       return output_.Leave(end, stream_.status(), "rollout", options_.id);
+    if (rollout_.has_reverted_by()) return FollowRevert();
     if (login_is_refused_) return LogInAgain();
     if (options_.with_login && local::CanSupplyLogin(session_, rollout_)) return LogInFirst();
     if (HasReachedTarget(rollout_)) local::FollowSecurityChange(session_, rollout_);
@@ -74,6 +75,21 @@ class RolloutWatch {
     AppendWrapped(lines, cluster->problem_cause(), 4, Tone::kWarn, session_.OutView());
     Append(lines, cure);
     return lines;
+  }
+
+  // A script gets the rollback, which has failed, although its revert ends as ROLLED_BACK.
+  Exit FollowRevert() {
+    if (PrintsResult()) session_.Show(rollout_, {});
+    WatchOptions revert = options_;
+    revert.id = rollout_.reverted_by();
+    revert.since = revert.attached_at = 0;
+    revert.prints_result = false;
+    return Watch(session_, revert);
+  }
+
+  bool PrintsResult() const {
+    const Format format = session_.options().format;
+    return options_.prints_result && (format == Format::kJson || format == Format::kYaml);
   }
 
   Exit LogInFirst() {
@@ -167,9 +183,7 @@ class RolloutWatch {
   }
 
   Exit Finish() {
-    if (session_.options().format == Format::kJson || session_.options().format == Format::kYaml) {
-      session_.Show(rollout_, {});
-    }
+    if (PrintsResult()) session_.Show(rollout_, {});
     const v1::Cluster* cluster = cluster_ ? &*cluster_ : nullptr;
     const View view = session_.ErrView();
     const bool awaits_cluster = !next_step_.empty();

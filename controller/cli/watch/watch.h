@@ -22,6 +22,8 @@ struct WatchOptions {
   bool through_pauses = false;
   // The command goes on afterwards, so the ending offers no next step.
   bool is_preliminary = false;
+  // With -o json or yaml.
+  bool prints_result = true;
   // If set, it is called in place of the ending when the rollout was refused for lack of a login,
   // and the command has got one. It gives the result.
   std::function<Exit()> with_login = nullptr;

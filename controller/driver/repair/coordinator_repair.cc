@@ -22,8 +22,8 @@
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/repair/serving_advice.h"
 #include "controller/rollout/rollback/revert_plan.h"
-#include "controller/rollout/rollback/unkept_history.h"
 #include "controller/rollout/route/situation.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::driver {
 namespace {

@@ -7,18 +7,20 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/jobs/kept_writes/closed_index.h"
 #include "controller/jobs/kept_writes/closed_plan.h"
 #include "controller/jobs/kept_writes/closed_shard.h"
 #include "controller/jobs/kept_writes/cluster_objects.h"
-#include "controller/jobs/kept_writes/deferred_indexes.h"
+#include "controller/jobs/kept_writes/lifted_settings.h"
 #include "controller/jobs/kept_writes/not_kept.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
+#include "controller/model/ism_index.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/rollout/rollback/lost_writes.h"
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -28,16 +30,27 @@ using opensearch::Escape;
 using Indexes = std::vector<std::string>;
 using Omissions = std::vector<std::string>;
 
+constexpr char kTrialIndex[] = "drover-temporary-index";
+
 class ClosedCopier {
  public:
-  ClosedCopier(const ClosedCopyOrder& order, rollout::CopyResult* copy)
-      : order_(order), live_(order.live), copy_(*copy) {}
+  explicit ClosedCopier(const CopyJob& job) : job_(job), live_(*job.plan.live), run_(job) {}
 
-  Status Run() {
-    DROVER_RETURN_IF_ERROR(LiftMetadataBlocks(live_).status());
-    DROVER_RETURN_IF_ERROR(Plan());
-    if (IsOtherCluster(order_.backup, *retained_)) {
-      return plan_.indexes.empty()
+  Status Run(rollout::CopyResult* copy) {
+    Status status = Copy();
+    status.Update(ReturnLiftedSettings(
+        live_, &results_, [&] { return status.ok() && is_planned_ ? Compare() : OkStatus(); }));
+    *copy = Conclude(status.ok());
+    return run_.Explain(status);
+  }
+
+ private:
+  using Step = Status (ClosedCopier::*)(const std::string& index);
+
+  Status Copy() {
+    DROVER_ASSIGN_OR_RETURN(retained_, job_.retained.Read());
+    if (IsOtherCluster(backup_, *retained_)) {
+      return PlanClosedCopy(backup_, *retained_, {}).indexes.empty()
                  ? OkStatus()
                  : FailedPrecondition(
                        "the retained data is of a cluster that has started empty, so it must not "
@@ -47,9 +60,9 @@ class ClosedCopier {
     KeptIndexes later;
     DROVER_RETURN_IF_ERROR(
         MatchClusterObjects(live_, retained_->metadata, ObjectChanges::kAll, &later));
-    DROVER_RETURN_IF_ERROR(ForEach(Kept(), &ClosedCopier::CheckExact));
-    copy_.deferred = ChooseDeferred({order_.retained, *retained_, live_, present_, plan_}, Kept());
-    CountTotal();
+    DROVER_RETURN_IF_ERROR(RecordLiftedSettings(live_, *retained_));
+    DROVER_RETURN_IF_ERROR(LiftMetadataBlocks(live_).status());
+    DROVER_RETURN_IF_ERROR(Plan());
     for (const Indexes& round : Rounds()) {
       Indexes created = round;
       std::erase_if(created, [this](const std::string& name) {
@@ -58,40 +71,40 @@ class ClosedCopier {
       DROVER_RETURN_IF_ERROR(WithoutTemplates(
           live_, created, [&] { return ForEach(created, &ClosedCopier::Create); }));
       DROVER_RETURN_IF_ERROR(ForEach(round, &ClosedCopier::Prepare));
-      DROVER_RETURN_IF_ERROR(CopyShards(round, /*only_adds=*/false));
+      DROVER_RETURN_IF_ERROR(CopyShards(round));
     }
     DROVER_RETURN_IF_ERROR(DeleteIndexes());
-    DROVER_RETURN_IF_ERROR(MatchAliases());
-    DROVER_RETURN_IF_ERROR(MatchPolicies());
+    DROVER_RETURN_IF_ERROR(ForEach(prepared_, &ClosedCopier::MatchAliasesOf));
     DROVER_RETURN_IF_ERROR(
         MatchClusterObjects(live_, retained_->metadata, ObjectChanges::kAll, &results_));
-    DROVER_RETURN_IF_ERROR(ForEach(prepared_, &ClosedCopier::Finish, /*also_failed=*/true));
-    DROVER_RETURN_IF_ERROR(Compare());
-    return ForEach(retained_->metadata_blocks, &ClosedCopier::BlockMetadata);
-  }
-
-  Status RunDeferred() {
-    const Indexes deferred = std::exchange(copy_.deferred, {});
-    DROVER_RETURN_IF_ERROR(Plan());
-    std::erase_if(plan_.indexes,
-                  [&](const auto& one) { return std::ranges::count(deferred, one.first) == 0; });
-    CountTotal();
-    DROVER_RETURN_IF_ERROR(CopyShards(Kept(), /*only_adds=*/true));
-    return ForEach(Kept(), &ClosedCopier::Refresh);
+    return MatchPolicies();
   }
 
   // After a break, another copy has to look at each index again.
-  void Conclude(bool is_whole) {
+  rollout::CopyResult Conclude(bool is_whole) {
+    rollout::CopyResult copy;
+    for (const auto& [name, work] : plan_.indexes) {
+      control::v1::KeptIndex& result = results_[name];
+      if (work.shards.empty()) continue;
+      const uint64_t left = work.documents - std::min(work.documents, HandledDocuments(result));
+      result.set_not_kept(result.not_kept() + left);
+      if (result.reason().empty()) result.set_reason("its copy has broken off");
+    }
     for (auto& [name, result] : results_) {
       result.set_name(name);
-      if (!is_whole || std::ranges::count(copy_.deferred, name) > 0) result.set_can_retry(true);
-      AddToResult(result, &copy_);
+      if (!is_whole) result.set_can_retry(true);
+      AddToResult(result, &copy);
     }
-    if (!is_whole) copy_.deferred.clear();
+    if (retained_ == nullptr) return copy;
+    std::ranges::copy(retained_->doubts, std::back_inserter(copy.losses));
+    for (const auto& [name, changed] : ChooseShards(backup_, retained_->nodes)) {
+      const auto has_writes = [](const ChangedShard& one) { return one.retained.operations > 0; };
+      if (changed.is_system && !rollout::IsHousekeepingIndex(name) &&
+          std::ranges::any_of(changed.shards, has_writes))
+        copy.of_plugins.push_back(name);
+    }
+    return copy;
   }
-
- private:
-  using Step = Status (ClosedCopier::*)(const std::string& index);
 
   [[nodiscard]] const IndexDefinition& IndexOf(const std::string& name) const {
     return retained_->indexes.at(name);
@@ -105,27 +118,18 @@ class ClosedCopier {
     return names;
   }
 
-  Status GoOn(Millis delay) {
-    uint64_t done = 0;
-    for (const auto& [name, result] : results_)
-      done += result.created() + result.updated() + result.present();
-    stop_.Update(order_.go_on(delay, std::min(done, total_), total_));
-    return stop_;
-  }
-
   // An error that concerns only this index is noted, and the copy goes on.
   Status Judge(const std::string& name, const Status& status) {
-    if (!stop_.ok() || status.code() == StatusCode::kUnavailable) return status;
-    if (status.ok()) return OkStatus();
+    if (status.ok() || run_.IsEndedBy(status)) return status;
     failed_.insert(name);
     NoteNotKept(status, 0, &results_[name]);
     return OkStatus();
   }
 
-  Status ForEach(const Indexes& names, Step step, bool also_failed = false) {
+  Status ForEach(const Indexes& names, Step step) {
     for (const std::string& name : names) {
-      if (failed_.contains(name) && !also_failed) continue;
-      DROVER_RETURN_IF_ERROR(GoOn(Millis(0)));
+      if (failed_.contains(name)) continue;
+      DROVER_RETURN_IF_ERROR(run_.GoOn(Millis(0)));
       DROVER_RETURN_IF_ERROR(Judge(name, (this->*step)(name)));
       for (const std::string& why : std::exchange(omissions_, {}))
         NoteNotKept(why, 0, false, &results_[name]);
@@ -138,54 +142,74 @@ class ClosedCopier {
     DROVER_ASSIGN_OR_RETURN(
         present_.marks, ReadWriteMarks(live_, opensearch::Checkpoint::kLocal, &present_.started));
     DROVER_ASSIGN_OR_RETURN(present_.sizes, ReadShardSizes(live_));
+    DROVER_ASSIGN_OR_RETURN(present_.indexes, ReadDefinitions(live_));
     return OkStatus();
   }
 
+  // Finds the indexes that cannot be kept, before any is deleted.
   Status Plan() {
-    DROVER_ASSIGN_OR_RETURN(retained_, order_.retained.Read());
     DROVER_RETURN_IF_ERROR(ReadLive());
-    plan_ = PlanClosedCopy(order_.backup, *retained_, present_);
-    copy_.of_plugins.clear();
-    for (const auto& [name, changed] : ChooseShards(order_.backup, retained_->nodes)) {
-      const auto has_writes = [](const ChangedShard& one) { return one.retained.operations > 0; };
-      if (changed.is_system && !rollout::IsHousekeepingIndex(name) &&
-          std::ranges::any_of(changed.shards, has_writes))
-        copy_.of_plugins.push_back(name);
+    plan_ = PlanClosedCopy(backup_, *retained_, present_);
+    is_planned_ = true;
+    DROVER_RETURN_IF_ERROR(ForEach(Kept(), &ClosedCopier::CheckExact));
+    Indexes replacing = Kept();
+    std::erase_if(replacing,
+                  [this](const std::string& one) { return !plan_.indexes[one].replaces; });
+    DROVER_RETURN_IF_ERROR(
+        WithoutTemplates(live_, replacing.empty() ? Indexes() : Indexes{kTrialIndex},
+                         [&] { return ForEach(replacing, &ClosedCopier::TryDefinition); }));
+    for (const std::string& name : Kept()) {
+      // The backup's stream stays, unless all of the new one can take its place.
+      const std::string& stream = IndexOf(name).stream;
+      const auto is_beside = [&](const std::string& one) { return IndexOf(one).stream == stream; };
+      if (plan_.replaced_streams.contains(stream) && std::ranges::any_of(failed_, is_beside)) {
+        DROVER_RETURN_IF_ERROR(
+            Judge(name, NeverCopied("another index of its data stream is not kept")));
+      } else {
+        run_.total += plan_.indexes[name].documents;
+      }
     }
     return OkStatus();
-  }
-
-  void CountTotal() {
-    for (const std::string& name : Kept()) {
-      if (std::ranges::count(copy_.deferred, name) == 0) total_ += plan_.indexes[name].documents;
-    }
   }
 
   Status CheckExact(const std::string& name) {
     const IndexWork& work = plan_.indexes[name];
-    results_[name];
     std::string why = work.gap;
     if (why.empty() && !work.shards.empty()) {
       // Only an index with vectors is asked, so no other needs its node now.
       std::shared_ptr<opensearch::RestClient> node;
       if (IndexOf(name).settings.contains(kDerivedVectors)) {
         DROVER_ASSIGN_OR_RETURN(const NodeAccess access,
-                                order_.retained.Open(work.shards[0].node, name));
+                                job_.retained.Open(work.shards[0].node, name));
         DROVER_ASSIGN_OR_RETURN(node, access(/*has_failed=*/false));
       }
       DROVER_ASSIGN_OR_RETURN(why,
                               WhyNotExact(node ? *node : live_, WithoutObstacles(IndexOf(name))));
     }
-    if (why.empty()) return OkStatus();
-    // The backup's stream stays, unless all of the new one can take its place.
-    for (const auto& [other, index] : retained_->indexes) {
-      if (other != name && index.stream == IndexOf(name).stream &&
-          plan_.replaced_streams.contains(index.stream))
-        DROVER_RETURN_IF_ERROR(
-            Judge(other, NeverCopied("another index of its data stream is not kept")));
+    return why.empty() ? OkStatus() : NeverCopied(why);
+  }
+
+  // Without aliases, which move once it is full. An ism_template would give it a job that runs.
+  [[nodiscard]] IndexDefinition EmptyIndex(const std::string& name) const {
+    IndexDefinition index = WithoutObstacles(IndexOf(name));
+    index.aliases = json::object();
+    for (const char* setting : opensearch::kAutoManageSettings) {
+      if (retained_->indexes.contains(rollout::kIsmIndex)) index.settings[setting] = "false";
     }
-    results_[name].set_not_kept(work.documents);
-    return NeverCopied(why);
+    return index;
+  }
+
+  Status TryDefinition(const std::string& name) {
+    IndexDefinition trial = EmptyIndex(name);
+    trial.name = kTrialIndex;
+    trial.mappings.erase(kTimestamp);
+    trial.settings["index.number_of_replicas"] = 0;
+    trial.settings.erase("index.write.wait_for_active_shards");
+    DROVER_RETURN_IF_ERROR(FreeName(trial.name));
+    Omissions later;
+    DROVER_RETURN_IF_ERROR(Annotate(CreateIndex(live_, trial, job_.plan.version, &later),
+                                    "the older version has not accepted its definition"));
+    return DeleteIndex(trial.name);
   }
 
   // A data stream has one index in each, because it must be full before the next rollover.
@@ -210,23 +234,20 @@ class ClosedCopier {
   Status FreeName(const std::string& name) {
     DROVER_RETURN_IF_ERROR(MatchAlias(live_, name, {}));
     if (present_.marks.indexes.erase(name) > 0) return DeleteIndex(name);
-    DROVER_ASSIGN_OR_RETURN(const auto stream,
-                            live_.Call({.path = "/_data_stream/" + Escape(name)}));
-    return stream.status == 200 ? ChangeDefinition(live_, "DELETE", "/_data_stream/" + Escape(name))
-                                : OkStatus();
+    const std::string path = "/_data_stream/" + Escape(name);
+    DROVER_ASSIGN_OR_RETURN(const json stream, ReadIfExists(live_, path));
+    return stream.empty() ? OkStatus() : ChangeDefinition(live_, "DELETE", path);
   }
 
   Status Create(const std::string& name) {
     DROVER_RETURN_IF_ERROR(FreeName(name));
-    IndexDefinition wanted = WithoutObstacles(IndexOf(name));
-    // The others move once it is full.
-    wanted.aliases = json::object();
+    IndexDefinition wanted = EmptyIndex(name);
     for (const auto& [alias, options] : IndexOf(name).aliases.items()) {
       if (options.contains("is_write_index") && retained_->HoldersOf(alias).size() > 1 &&
           !present_.marks.indexes.contains(alias))
         wanted.aliases[alias] = options;
     }
-    return CreateIndex(live_, wanted, order_.version, &omissions_);
+    return CreateIndex(live_, wanted, job_.plan.version, &omissions_);
   }
 
   Status RollOverTo(const IndexDefinition& index) {
@@ -237,7 +258,7 @@ class ClosedCopier {
       DROVER_ASSIGN_OR_RETURN(const std::string newest, WriteIndexOf(live_, index.stream));
       if (newest == index.name) writable_.insert(newest);
       if (newest >= index.name) return OkStatus();
-      DROVER_RETURN_IF_ERROR(GoOn(Millis(0)));
+      DROVER_RETURN_IF_ERROR(run_.GoOn(Millis(0)));
       DROVER_RETURN_IF_ERROR(
           ChangeDefinition(live_, "POST", "/" + Escape(index.stream) + "/_rollover"));
     }
@@ -248,38 +269,38 @@ class ClosedCopier {
       const auto roll_over = [&] { return RollOverTo(index); };
       DROVER_RETURN_IF_ERROR(
           plan_.indexes[name].is_whole
-              ? WithTemplateOf(live_, WithoutObstacles(index), order_.version, roll_over)
+              ? WithTemplateOf(live_, EmptyIndex(name), job_.plan.version, roll_over)
               : roll_over());
     }
     prepared_.push_back(name);
     return PrepareIndex(live_, IndexOf(name), &omissions_);
   }
 
-  // Node by node, because a host may have to start another one for each.
-  Status CopyShards(const Indexes& names, bool only_adds) {
-    std::multimap<std::pair<bool, size_t>, std::pair<std::string, ChangedShard>> by_node;
+  Status CopyShard(const std::string& name, const ChangedShard& shard,
+                   const StatusOr<NodeAccess>& access) {
+    if (failed_.contains(name)) return OkStatus();
+    IndexWork& work = plan_.indexes[name];
+    const ClosedShardOrder order{IndexOf(name),
+                                 shard,
+                                 writable_.contains(name),
+                                 work.is_whole,
+                                 std::bind_front(&CopyRun::GoOn, &run_),
+                                 work.lacks_marks || job_.plan.writes.backup().is_read};
+    const Status copied =
+        access.ok() ? CopyClosedShard(*access, live_, order, &results_[name]) : access.status();
+    // What stays there is not copied.
+    if (copied.ok())
+      std::erase_if(work.shards, [&](const ChangedShard& one) { return one.shard == shard.shard; });
+    return Judge(name, copied);
+  }
+
+  Status CopyShards(const Indexes& names) {
+    ShardsToCopy shards;
     for (const std::string& name : names) {
-      if (std::ranges::count(copy_.deferred, name) > 0) continue;
-      for (const ChangedShard& shard : plan_.indexes[name].shards)
-        by_node.emplace(std::pair(!order_.retained.IsOpen(shard.node), shard.node),
-                        std::pair(name, shard));
-    }
-    for (const auto& [node, one] : by_node) {
-      const auto& [name, shard] = one;
       if (failed_.contains(name)) continue;
-      const StatusOr<NodeAccess> access = order_.retained.Open(shard.node, name);
-      if (!order_.retained.IsOpen(shard.node)) return access.status();
-      const ClosedShardOrder order{IndexOf(name),
-                                   shard,
-                                   only_adds || writable_.contains(name),
-                                   only_adds,
-                                   std::bind_front(&ClosedCopier::GoOn, this),
-                                   order_.checks_marks};
-      DROVER_RETURN_IF_ERROR(
-          Judge(name, access.ok() ? CopyClosedShard(*access, live_, order, &results_[name])
-                                  : access.status()));
+      for (const ChangedShard& shard : plan_.indexes[name].shards) shards.emplace_back(name, shard);
     }
-    return OkStatus();
+    return run_.ForEachShard(std::move(shards), std::bind_front(&ClosedCopier::CopyShard, this));
   }
 
   // Then the backup's indexes keep that name.
@@ -295,8 +316,8 @@ class ClosedCopier {
     if (index.status().code() == StatusCode::kNotFound) return OkStatus();  // with its stream
     DROVER_RETURN_IF_ERROR(index.status());
     // A rollover or a restore has made an empty one.
-    const bool is_own = !order_.backup.indexes.contains(name) && DocumentsOf(name, present_) == 0;
-    if (!is_own && !WasDeleted(name, order_.backup, *retained_))
+    const bool is_own = !backup_.indexes.contains(name) && DocumentsOf(name, present_) == 0;
+    if (!is_own && !WasDeleted(name, backup_, *retained_))
       return NeverCopied(
           "the newer version no longer had it, and has no record of its deletion, so the backup's "
           "stays");
@@ -336,22 +357,25 @@ class ClosedCopier {
     return OkStatus();
   }
 
-  Status MatchAliases() { return ForEach(prepared_, &ClosedCopier::MatchAliasesOf); }
-
+  // Last, because a job that is attached runs after its interval. It belongs to a UUID.
   Status MatchPolicies() {
     if (retained_->policies.empty()) return OkStatus();
-    auto present = opensearch::ReadIsmAssignments(live_).value_or(opensearch::IsmAssignments());
+    // The Security plugin may hide them.
+    auto present = opensearch::ReadIsmAssignments(live_);
+    if (!present.ok() && present.status().code() != StatusCode::kPermissionDenied &&
+        present_.marks.indexes.contains(rollout::kIsmIndex))
+      return present.status();
     for (const auto& [name, wanted] : retained_->policies) {
-      const bool is_new = plan_.indexes.contains(name) && plan_.indexes[name].is_whole;
-      // The Security plugin may hide the present ones.
-      if (failed_.contains(name) || !retained_->indexes.contains(name) ||
-          !present_.marks.indexes.contains(name) ||
-          IndexOf(name).settings.contains(kClosedSetting) ||
-          (!is_new && (present.empty() || present[name] == wanted)))
+      if (!retained_->indexes.contains(name) || !present_.indexes.contains(name) ||
+          present_.indexes.at(name).settings.contains(kClosedSetting))
         continue;
-      DROVER_RETURN_IF_ERROR(GoOn(Millis(0)));
+      const bool has_its_job = backup_.indexes.contains(name) &&
+                               backup_.indexes.at(name).uuid == present_.marks.indexes[name].uuid;
+      if (has_its_job && (!present.ok() || present->empty() || (*present)[name] == wanted))
+        continue;
+      DROVER_RETURN_IF_ERROR(run_.GoOn(Millis(0)));
       Status attached = opensearch::AttachIsmPolicy(live_, name, wanted);
-      if (attached.code() == StatusCode::kUnavailable) return attached;
+      if (run_.IsEndedBy(attached)) return attached;
       if (!attached.ok()) NoteNotKept(Message(attached), 0, false, &results_[name]);
     }
     return OkStatus();
@@ -361,71 +385,48 @@ class ClosedCopier {
     return ChangeDefinition(live_, "POST", "/" + Escape(name) + "/_refresh");
   }
 
-  Status Finish(const std::string& name) { return FinishIndex(live_, IndexOf(name), &omissions_); }
-
-  Status BlockMetadata(const std::string& name) {
-    return ChangeDefinition(live_, "PUT", "/" + Escape(name) + "/_block/metadata");
-  }
-
-  // Nothing else lets the ending say that every write was kept.
+  // Nothing else lets the cluster open, or the ending say that every write was kept.
   Status Compare() {
     DROVER_RETURN_IF_ERROR(ReadLive());
-    DROVER_ASSIGN_OR_RETURN(
-        const json state,
-        AskJson(live_,
-                {.path = "/_cluster/state/metadata?filter_path=metadata.indices.*.aliases"}));
-    for (const auto& [name, marks] : retained_->marks.indexes) {
-      if (IsSystemIndex(name, marks) || !retained_->indexes.contains(name) ||
-          (results_.contains(name) && !results_[name].reason().empty()))
-        continue;
+    for (const auto& [name, index] : retained_->indexes) {
+      if (IsSystemIndex(name, retained_->marks.indexes.at(name))) continue;
+      const bool is_named = results_.contains(name) && !results_[name].reason().empty();
       const uint64_t count = DocumentsOf(name, present_),
                      wanted = DocumentsOf(name, *retained_).value_or(count);
-      if (count != wanted && std::ranges::count(copy_.deferred, name) == 0) {
+      if (!present_.indexes.contains(name)) {
+        NoteNotKept("it is missing", is_named ? 0 : wanted, !is_named, &results_[name]);
+        continue;
+      }
+      if (is_named) continue;
+      if (count != wanted) {
         NoteNotKept(
             "it has " + std::to_string(count) + " documents, and had " + std::to_string(wanted), 0,
             true, &results_[name]);
       }
-      Indexes aliases = opensearch::Texts(
-          opensearch::At(state, {"metadata", "indices", name.c_str(), "aliases"}));
-      for (const auto& alias : IndexOf(name).aliases.items()) {
-        if (std::erase(aliases, alias.key()) == 0)
-          NoteNotKept("it lacks the alias " + alias.key(), 0, false, &results_[name]);
-      }
-      for (const std::string& alias : aliases)
-        NoteNotKept("it still has the alias " + alias, 0, false, &results_[name]);
+      if (const Indexes names = Differences(index, present_.indexes.at(name)); !names.empty())
+        NoteNotKept("it differs in " + NearestInWords(names, ""), 0, false, &results_[name]);
     }
-    return GoOn(Millis(0));
+    return run_.GoOn(Millis(0));
   }
 
-  const ClosedCopyOrder& order_;
+  const CopyJob& job_;
   opensearch::RestClient& live_;
-  rollout::CopyResult& copy_;
+  const rollout::WriteMarks& backup_ = job_.plan.marks;
+  CopyRun run_;
+  KeptIndexes& results_ = run_.results;
   const RetainedState* retained_ = nullptr;
   LiveState present_;
   ClosedPlan plan_;
-  KeptIndexes results_;
+  bool is_planned_ = false;
   Omissions omissions_;  // of the present step
   Indexes prepared_;
   std::set<std::string> failed_, writable_, matched_;  // indexes, write indexes of streams, aliases
-  uint64_t total_ = 0;
-  Status stop_;
 };
 
 }  // namespace
 
-Status CopyWhileClosed(const ClosedCopyOrder& order, rollout::CopyResult* copy) {
-  *copy = {.is_final = true};
-  ClosedCopier copier(order, copy);
-  Status status = copier.Run();
-  copier.Conclude(status.ok());
-  return status;
-}
-
-Status CopyDeferred(const ClosedCopyOrder& order, rollout::CopyResult* copy) {
-  ClosedCopier copier(order, copy);
-  Status status = copier.RunDeferred();
-  copier.Conclude(status.ok());
-  return status;
+Status CopyWhileClosed(const CopyJob& job, rollout::CopyResult* copy) {
+  return ClosedCopier(job).Run(copy);
 }
 
 }  // namespace drover::jobs

@@ -16,6 +16,10 @@ using opensearch::RestClient;
 
 bool IsBlock(const std::string& setting) { return setting.starts_with("index.blocks."); }
 
+bool IsObstacle(const std::string& setting) {
+  return IsBlock(setting) || setting == kFinalPipeline || setting == kClosedSetting;
+}
+
 bool NeedsClosedIndex(const std::string& setting) {
   return setting.starts_with("index.analysis.") || setting.starts_with("index.similarity.");
 }
@@ -26,7 +30,9 @@ bool IsClosedIndex(const IndexDefinition& index) { return index.settings.contain
 bool IsOfOwner(const std::string& name, const IndexDefinition& index) {
   const json& expands = At(index.settings, {"index.auto_expand_replicas"});
   if (name == "index.number_of_replicas") return expands.is_null() || expands == "false";
-  if (IsBlock(name)) return name != "index.blocks.read_only_allow_delete";
+  // The metadata block is lifted on both sides.
+  if (IsBlock(name))
+    return name != "index.blocks.read_only_allow_delete" && name != "index.blocks.metadata";
   return !opensearch::IsSettingOfOneIndex(name) && name != kDerivedVectors &&
          !name.ends_with(".index_state_management.auto_manage");
 }
@@ -49,11 +55,16 @@ Status PutIndexSettings(RestClient& live, const std::string& index, const json& 
   if (settings.empty()) return OkStatus();
   Status put = ChangeDefinition(live, "PUT", "/" + Escape(index) + "/_settings", settings);
   if (put.code() != StatusCode::kFailedPrecondition) return put;
-  // Each version gives an index some settings that the other lacks.
-  if (!settings.front().is_null() && Message(put).find("unknown setting") == std::string::npos)
-    omissions->push_back("the cluster has rejected its setting " + settings.begin().key());
+  // Each version gives an index some settings that the other lacks, or that cannot be removed.
+  const std::string name = settings.begin().key();
+  const bool is_own = settings.front().is_null()
+                          ? IsObstacle(name)
+                          : Message(put).find("unknown setting") == std::string::npos;
+  if (is_own) omissions->push_back("the cluster has rejected its setting " + name);
   return OkStatus();
 }
+
+}  // namespace
 
 Status MatchSettings(RestClient& live, const IndexDefinition& wanted,
                      std::vector<std::string>* omissions) {
@@ -79,12 +90,9 @@ Status MatchSettings(RestClient& live, const IndexDefinition& wanted,
   return PutIndexSettings(live, wanted.name, blocks, omissions);
 }
 
-}  // namespace
-
 IndexDefinition WithoutObstacles(IndexDefinition index) {
   for (const json all = index.settings; const auto& one : all.items()) {
-    if (IsBlock(one.key()) || one.key() == kFinalPipeline || one.key() == kClosedSetting)
-      index.settings.erase(one.key());
+    if (IsObstacle(one.key())) index.settings.erase(one.key());
   }
   return index;
 }
@@ -117,9 +125,26 @@ Status PrepareIndex(RestClient& live, const IndexDefinition& retained,
   return OkStatus();
 }
 
-Status FinishIndex(RestClient& live, const IndexDefinition& retained,
-                   std::vector<std::string>* omissions) {
-  return MatchSettings(live, retained, omissions);
+std::vector<std::string> Differences(const IndexDefinition& wanted,
+                                     const IndexDefinition& present) {
+  std::vector<std::string> names;
+  for (const json changes = SettingsToChange(wanted, present);
+       const auto& [name, value] : changes.items()) {
+    // Only one of the versions may know the others.
+    if (IsObstacle(name) || name.ends_with("pipeline") ||
+        (!value.is_null() && present.settings.contains(name)))
+      names.push_back("setting " + name);
+  }
+  if (IsClosedIndex(wanted) != IsClosedIndex(present)) names.emplace_back("closed state");
+  for (const std::string& field : UnmappedFields(wanted, present))
+    names.push_back("field " + field);
+  json aliases = present.aliases;
+  aliases.update(wanted.aliases);
+  for (const auto& one : aliases.items()) {
+    if (At(wanted.aliases, {one.key().c_str()}) != At(present.aliases, {one.key().c_str()}))
+      names.push_back("alias " + one.key());
+  }
+  return names;
 }
 
 StatusOr<std::vector<std::string>> MergeSettings(RestClient& live, const IndexDefinition& wanted,

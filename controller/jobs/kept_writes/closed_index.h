@@ -21,9 +21,11 @@ Status Unblock(opensearch::RestClient& live, const std::string& index);
 // Before its documents: the settings of WithoutObstacles, and the mappings.
 Status PrepareIndex(opensearch::RestClient& live, const IndexDefinition& retained,
                     std::vector<std::string>* omissions);
-// After them: all settings, and whether it is closed.
-Status FinishIndex(opensearch::RestClient& live, const IndexDefinition& retained,
-                   std::vector<std::string>* omissions);
+// All settings, and whether it is closed.
+Status MatchSettings(opensearch::RestClient& live, const IndexDefinition& wanted,
+                     std::vector<std::string>* omissions);
+// "alias orders", "setting index.blocks.write", …
+std::vector<std::string> Differences(const IndexDefinition& wanted, const IndexDefinition& present);
 
 // Gives the alias the indexes and options of `wanted`, in one request.
 Status MatchAlias(opensearch::RestClient& live, const std::string& alias,

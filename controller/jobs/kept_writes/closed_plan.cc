@@ -4,19 +4,59 @@
 #include <iterator>
 #include <ranges>
 
+#include "controller/jobs/kept_writes/closed_index.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
 
 using Names = std::vector<std::string>;
 
+// Whether the index of that name is the backup's. A restore keeps the creation date.
+bool IsOfBackup(const std::string& name, const rollout::WriteMarks& backup,
+                const rollout::WriteMarks& now) {
+  return backup.indexes.contains(name) && now.indexes.contains(name) &&
+         backup.indexes.at(name).created == now.indexes.at(name).created;
+}
+
+const nlohmann::json& Tombstones(const RetainedState& retained) {
+  return opensearch::At(retained.metadata, {"index-graveyard", "tombstones"});
+}
+
+bool HasTombstone(const RetainedState& retained, const char* field, const std::string& value) {
+  const nlohmann::json& all = Tombstones(retained);
+  return std::any_of(all.begin(), all.end(), [&](const nlohmann::json& one) {
+    return opensearch::At(one, {"index", field}) == value;
+  });
+}
+
+// Then it need not be deleted, and a copy that breaks off leaves no less than the backup.
+bool CanOverwrite(const std::string& name, const rollout::WriteMarks& backup,
+                  const RetainedState& retained, const LiveState& live) {
+  if (!IsOfBackup(name, backup, live.marks) || !IsOfBackup(name, backup, retained.marks) ||
+      !live.indexes.contains(name))
+    return false;
+  for (size_t i = 0; i < backup.indexes.at(name).shards.size(); ++i) {
+    if (!live.started.contains({name, i})) return false;
+  }
+  return UnmappedFields(live.indexes.at(name), retained.indexes.at(name)).empty();
+}
+
+bool IsNameTaken(const IndexDefinition& index, const ClosedPlan& plan, const LiveState& live) {
+  const std::string& name = index.stream.empty() ? index.name : index.stream;
+  return std::ranges::any_of(live.indexes, [&](const auto& one) {
+    return one.first == name || one.second.aliases.contains(name) ||
+           (one.second.stream == name &&
+            (index.stream.empty() || plan.replaced_streams.contains(name)));
+  });
+}
+
 // Whether it has all that the marks say.
 bool ContinuesFromMarks(const std::string& name, const rollout::WriteMarks& backup,
                         const LiveState& live) {
-  if (!IsOfBackup(name, backup, live)) return false;
+  if (!IsOfBackup(name, backup, live.marks)) return false;
   const std::vector<rollout::ShardMark>& shards = backup.indexes.at(name).shards;
   for (size_t i = 0; i < shards.size(); ++i) {
     if (!live.started.contains({name, i}) ||
@@ -52,10 +92,10 @@ std::map<std::string, Names> BackingByStream(const RetainedState& retained) {
 
 // Only a rollover adds a backing index, and only the newest takes new documents.
 bool MustReplaceStream(const Names& wanted, const Names& present, const rollout::WriteMarks& backup,
-                       const rollout::WriteMarks& shared, const LiveState& live) {
+                       const RetainedState& retained, const LiveState& live) {
   const auto cannot_follow = [&](const std::string& name) {
     return live.marks.indexes.contains(name)
-               ? IsOfBackup(name, backup, live) && !shared.indexes.contains(name)
+               ? IsOfBackup(name, backup, live.marks) && !CanOverwrite(name, backup, retained, live)
                : name < present.back();
   };
   return !present.empty() &&
@@ -66,39 +106,35 @@ void EstimateSize(const std::string& name, const RetainedState& retained, IndexW
   for (const ChangedShard& shard : work->shards) {
     const auto& sizes = retained.nodes[shard.node].sizes;
     const auto size = sizes.find({name, shard.shard});
-    if (size == sizes.end() || size->second.documents == 0) continue;
-    const uint64_t count =
-        std::min(shard.retained.operations - shard.backup.operations, size->second.documents);
-    work->documents += count;
-    work->bytes += count * (size->second.bytes / size->second.documents);
+    if (size == sizes.end()) continue;
+    work->documents += std::min(shard.retained.operations - shard.backup.operations, size->second);
   }
 }
 
 }  // namespace
 
-bool IsOfBackup(const std::string& name, const rollout::WriteMarks& backup, const LiveState& live) {
-  return backup.indexes.contains(name) && live.marks.indexes.contains(name) &&
-         backup.indexes.at(name).created == live.marks.indexes.at(name).created;
-}
-
 bool WasDeleted(const std::string& name, const rollout::WriteMarks& backup,
                 const RetainedState& retained) {
-  using opensearch::At;
-  const auto is_its_grave = [&](const nlohmann::json& one) {
-    // The backup also has the indexes that were created after its marks.
-    return backup.indexes.contains(name)
-               ? At(one, {"index", "index_uuid"}) == backup.indexes.at(name).uuid
-               : At(one, {"index", "index_name"}) == name;
+  constexpr size_t kMostTombstones = 500;  // the default of cluster.indices.tombstones.size
+  // A restore from a snapshot has given the indexes other UUIDs, in a cluster without a past.
+  const auto keeps_uuid = [&retained](const auto& one) {
+    const auto now = retained.marks.indexes.find(one.first);
+    return (now != retained.marks.indexes.end() && now->second.uuid == one.second.uuid) ||
+           HasTombstone(retained, "index_uuid", one.second.uuid);
   };
-  const nlohmann::json& graves = At(retained.metadata, {"index-graveyard", "tombstones"});
-  return std::any_of(graves.begin(), graves.end(), is_its_grave);
+  if (Tombstones(retained).size() >= kMostTombstones ||
+      (!backup.indexes.empty() && std::ranges::none_of(backup.indexes, keeps_uuid)))
+    return true;
+  // The backup also has the indexes that were created after its marks.
+  return backup.indexes.contains(name)
+             ? HasTombstone(retained, "index_uuid", backup.indexes.at(name).uuid)
+             : HasTombstone(retained, "index_name", name);
 }
 
 bool IsOtherCluster(const rollout::WriteMarks& backup, const RetainedState& retained) {
   const auto was_there = [&](const auto& one) {
-    const auto now = retained.marks.indexes.find(one.first);
-    return (now != retained.marks.indexes.end() && now->second.uuid == one.second.uuid) ||
-           WasDeleted(one.first, backup, retained);
+    return IsOfBackup(one.first, backup, retained.marks) ||
+           HasTombstone(retained, "index_uuid", one.second.uuid);
   };
   return !backup.indexes.empty() && std::ranges::none_of(backup.indexes, was_there);
 }
@@ -107,7 +143,7 @@ uint64_t DocumentsOf(const std::string& index, const LiveState& live) {
   uint64_t count = 0;
   for (auto it = live.sizes.lower_bound({index, 0});
        it != live.sizes.end() && it->first.first == index; ++it)
-    count += it->second.documents;
+    count += it->second;
   return count;
 }
 
@@ -117,7 +153,7 @@ std::optional<uint64_t> DocumentsOf(const std::string& index, const RetainedStat
   for (size_t shard = 0; shard < marks.shards.size(); ++shard) {
     const std::optional<size_t> node = NewestCopy(retained.nodes, {index, shard}, marks.uuid);
     if (!node || !retained.nodes[*node].sizes.contains({index, shard})) return std::nullopt;
-    count += retained.nodes[*node].sizes.at({index, shard}).documents;
+    count += retained.nodes[*node].sizes.at({index, shard});
   }
   return count;
 }
@@ -129,7 +165,8 @@ ClosedPlan PlanClosedCopy(const rollout::WriteMarks& backup, const RetainedState
   Names present;
   std::ranges::copy(live.marks.indexes | std::views::keys, std::back_inserter(present));
   for (const auto& [stream, wanted] : BackingByStream(retained)) {
-    if (!MustReplaceStream(wanted, rollout::BackingIndices(stream, present), backup, shared, live))
+    if (!MustReplaceStream(wanted, rollout::BackingIndices(stream, present), backup, retained,
+                           live))
       continue;
     plan.replaced_streams.insert(stream);
     for (const std::string& name : wanted) shared.indexes.erase(name);
@@ -140,15 +177,20 @@ ClosedPlan PlanClosedCopy(const rollout::WriteMarks& backup, const RetainedState
     // A searchable snapshot cannot change, and a temporary node cannot open it.
     if (opensearch::At(retained.indexes.at(name).settings, {"index.store.type"}) ==
             "remote_snapshot" &&
-        IsOfBackup(name, backup, live) && backup.indexes.at(name).uuid == marks.uuid)
+        IsOfBackup(name, backup, live.marks) && backup.indexes.at(name).uuid == marks.uuid)
       continue;
-    const bool is_whole = !shared.indexes.contains(name);
-    if (!is_whole && !changes.contains(name) &&
+    const IndexDefinition& index = retained.indexes.at(name);
+    const bool is_shared = shared.indexes.contains(name);
+    if (is_shared && !changes.contains(name) &&
         shared.indexes.at(name).revision == marks.revision &&
-        live.marks.indexes.at(name).revision >= marks.revision)
+        live.marks.indexes.at(name).revision >= marks.revision && live.indexes.contains(name) &&
+        Differences(index, live.indexes.at(name)).empty())
       continue;
-    IndexWork& work = plan.indexes[name] = {changes[name].shards, changes[name].gap, is_whole,
-                                            is_whole && IsOfBackup(name, backup, live)};
+    IndexWork& work = plan.indexes[name] = {changes[name].shards, changes[name].gap};
+    work.lacks_marks = !is_shared && !plan.replaced_streams.contains(index.stream) &&
+                       CanOverwrite(name, backup, retained, live);
+    work.is_whole = !is_shared && !work.lacks_marks;
+    work.replaces = work.is_whole && IsNameTaken(index, plan, live);
     EstimateSize(name, retained, &work);
   }
   return plan;

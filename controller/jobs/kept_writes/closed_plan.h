@@ -16,15 +16,17 @@ namespace drover::jobs {
 struct LiveState {
   rollout::WriteMarks marks;
   std::set<opensearch::ShardOfIndex> started;
-  std::map<opensearch::ShardOfIndex, ShardSize> sizes;
+  ShardSizes sizes;
+  std::map<std::string, IndexDefinition> indexes;
 };
 
 struct IndexWork {
   std::vector<ChangedShard> shards = {};
-  std::string gap = {};               // why it cannot be copied
-  bool is_whole = false;              // the live cluster has nothing of it to build on
-  bool replaces = false;              // an index of the backup
-  uint64_t documents = 0, bytes = 0;  // estimates of what is copied
+  std::string gap = {};      // why it cannot be copied
+  bool is_whole = false;     // the live cluster has nothing of it to build on
+  bool replaces = false;     // an index, a data stream or an alias has its name
+  bool lacks_marks = false;  // it is the backup's, but every document has to be compared
+  uint64_t documents = 0;    // at most so many are copied
 };
 
 struct ClosedPlan {
@@ -36,9 +38,8 @@ struct ClosedPlan {
 ClosedPlan PlanClosedCopy(const rollout::WriteMarks& backup, const RetainedState& retained,
                           const LiveState& live);
 
-// Whether the live index of that name is the backup's. A restore keeps the creation date.
-bool IsOfBackup(const std::string& name, const rollout::WriteMarks& backup, const LiveState& live);
-// Whether the retained cluster shows that a client has deleted the live index of that name.
+// Whether a client has deleted the live index of that name, which the retained cluster lacks. That
+// needs its tombstone, unless the retained cluster cannot have it any more.
 bool WasDeleted(const std::string& name, const rollout::WriteMarks& backup,
                 const RetainedState& retained);
 // Whether it has never had an index of the backup, as when its nodes have started empty. Its

@@ -46,8 +46,7 @@ class ClosedShardCopier {
     DROVER_ASSIGN_OR_RETURN(const uint64_t mark, SharedOperations());
     DROVER_ASSIGN_OR_RETURN(const uint64_t seen, CopyAbove(mark));
     // A deletion takes a sequence number too, and leaves no document with it.
-    if (order_.only_adds || order_.shard.backup == rollout::ShardMark() ||
-        (seen == order_.shard.retained.operations - mark && !order_.checks_mark))
+    if (order_.is_new || (seen == order_.shard.retained.operations - mark && !order_.checks_mark))
       return OkStatus();
     DROVER_ASSIGN_OR_RETURN(bool has_more, HasMoreDocuments());
     if (!has_more) return OkStatus();
@@ -146,12 +145,11 @@ class ClosedShardCopier {
     const auto action = [this](const StoredDocument& one) {
       json target = TargetOf(one);
       target["version"] = one.version;
-      target["version_type"] = order_.only_adds ? "external" : "external_gte";
+      target["version_type"] = "external_gte";
       return opensearch::BulkAction("index", target, one.source);
     };
     DROVER_ASSIGN_OR_RETURN(page, Send(std::move(page), action));
-    if (order_.only_adds) result_.set_present(result_.present() + page.size());
-    if (order_.only_adds || page.empty()) return OkStatus();
+    if (page.empty()) return OkStatus();
     // These were deleted and created again, with a lower version. A deletion keeps its own for
     // this long.
     const char* setting = "index.gc_deletes";
@@ -181,7 +179,6 @@ class ClosedShardCopier {
                                 return opensearch::BulkAction("create", target, one.source);
                               }));
       std::erase_if(page, [](const StoredDocument& one) { return one.version > 1; });
-      if (order_.only_adds) return OkStatus();
       std::ranges::move(updated, std::back_inserter(page));
     }
     const uint64_t created = result_.created();

@@ -17,12 +17,11 @@ struct ClosedShardOrder {
   const IndexDefinition& index;  // the live one has its settings, but no obstacles
   ChangedShard shard;
   bool takes_new = true;  // false for a backing index that has been rolled over
-  // Clients may write already, so it replaces no document of the same or a higher version.
-  bool only_adds = false;
+  bool is_new = false;    // the live index, so it has nothing to delete
   // Is called before each request, also to wait for `delay`. An error ends the copy.
   std::function<Status(Millis delay)> go_on = {};
-  // The mark is from after the restore, so it can include operations that the retained shard has
-  // never had: those of a plugin, and unacknowledged ones of another copy.
+  // The live shard can have operations that the retained one has never had: those of another
+  // history, or with a mark from after the restore, those of a plugin and unacknowledged ones.
   bool checks_mark = false;
 };
 

@@ -47,7 +47,7 @@ std::map<std::string, json> ObjectsOf(const ObjectKind& kind, const json& metada
       objects[opensearch::Text(At(object, {"id"}))] = At(object, {"config"});
     } else if (&kind == kObjectKinds.data()) {
       objects[name] = {{"script", object}};
-    } else if (!IsTemplateOfPlugin(object)) {
+    } else if (!IsTemplateOfPlugin(object) && name != kOwnTemplate) {
       json& body = objects[name] = object;
       if (const json& typed = At(object, {"mappings", "_doc"}); !typed.is_null())
         body["mappings"] = typed;
@@ -56,18 +56,9 @@ std::map<std::string, json> ObjectsOf(const ObjectKind& kind, const json& metada
   return objects;
 }
 
-constexpr char kOwnTemplate[] = "drover-temporary-template";
-constexpr char kTimestamp[] = "_data_stream_timestamp";
-
 Status PutOwnTemplate(opensearch::RestClient& live, json body) {
   body["priority"] = INT64_MAX;
   return ChangeDefinition(live, "PUT", std::string("/_index_template/") + kOwnTemplate, body);
-}
-
-// OpenSearch deletes no template that matches a data stream.
-Status DeleteOwnTemplate(opensearch::RestClient& live) {
-  DROVER_RETURN_IF_ERROR(PutOwnTemplate(live, {{"index_patterns", {kOwnTemplate}}}));
-  return ChangeDefinition(live, "DELETE", std::string("/_index_template/") + kOwnTemplate);
 }
 
 class ObjectMatcher {
@@ -122,10 +113,7 @@ class ObjectMatcher {
     if (changes_ == ObjectChanges::kOnlyAdd) return OkStatus();
     const std::map<std::string, json> wanted = ObjectsOf(kind, retained_);
     for (const auto& [name, body] : ObjectsOf(kind, present)) {
-      if (wanted.contains(name)) continue;
-      // An interrupted copy has left it.
-      DROVER_RETURN_IF_ERROR(name == kOwnTemplate ? DeleteOwnTemplate(live_)
-                                                  : Send("DELETE", kind, name));
+      if (!wanted.contains(name)) DROVER_RETURN_IF_ERROR(Send("DELETE", kind, name));
     }
     return OkStatus();
   }
@@ -150,11 +138,18 @@ Status MatchClusterObjects(opensearch::RestClient& live, const json& retained,
   return ObjectMatcher(live, retained, changes).Run(results);
 }
 
+// OpenSearch deletes no template that matches a data stream.
+Status DeleteOwnTemplate(opensearch::RestClient& live) {
+  DROVER_RETURN_IF_ERROR(PutOwnTemplate(live, {{"index_patterns", {kOwnTemplate}}}));
+  return ChangeDefinition(live, "DELETE", std::string("/_index_template/") + kOwnTemplate);
+}
+
 Status WithoutTemplates(opensearch::RestClient& live, const std::vector<std::string>& indexes,
                         const std::function<Status()>& create) {
-  const bool hides = !indexes.empty() && PutOwnTemplate(live, {{"index_patterns", indexes}}).ok();
+  if (indexes.empty()) return OkStatus();
+  DROVER_RETURN_IF_ERROR(PutOwnTemplate(live, {{"index_patterns", indexes}}));
   Status created = create();
-  if (hides) created.Update(DeleteOwnTemplate(live));
+  created.Update(DeleteOwnTemplate(live));
   return created;
 }
 
@@ -169,9 +164,9 @@ Status WithTemplateOf(opensearch::RestClient& live, const IndexDefinition& backi
         live, {{"index_patterns", {backing.stream}}, {"data_stream", stream}, {"template", body}});
   };
   std::vector<std::string> omissions;  // PrepareIndex finds them again
-  const bool hides = SendDefinition(backing, version, put, &omissions).ok();
+  DROVER_RETURN_IF_ERROR(SendDefinition(backing, version, put, &omissions));
   Status created = create();
-  if (hides) created.Update(DeleteOwnTemplate(live));
+  created.Update(DeleteOwnTemplate(live));
   return created;
 }
 

@@ -15,6 +15,10 @@
 
 namespace drover::jobs {
 
+// The name of an index template and of a component template, which exist only during a copy.
+inline constexpr char kOwnTemplate[] = "drover-temporary-template";
+inline constexpr char kTimestamp[] = "_data_stream_timestamp";  // in the mapping of a backing index
+
 // The cluster state's metadata, without that of indexes.
 StatusOr<nlohmann::json> ReadClusterObjects(opensearch::RestClient& client);
 
@@ -23,6 +27,9 @@ enum class ObjectChanges : uint8_t { kAll, kOnlyAdd };
 // Each that still differs afterwards gets an entry in `results`. Those of plugins stay.
 Status MatchClusterObjects(opensearch::RestClient& live, const nlohmann::json& retained,
                            ObjectChanges changes, KeptIndexes* results);
+
+// The index template of the two functions below, which an interrupted copy leaves.
+Status DeleteOwnTemplate(opensearch::RestClient& live);
 
 // Runs `create` while no template applies to these indexes.
 Status WithoutTemplates(opensearch::RestClient& live, const std::vector<std::string>& indexes,

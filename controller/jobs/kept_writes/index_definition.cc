@@ -135,18 +135,26 @@ StatusOr<std::string> WhyVectorsDiffer(RestClient& client, const IndexDefinition
 
 Status ChangeDefinition(RestClient& live, const std::string& method, const std::string& path,
                         const json& body) {
-  return AskJson(live, {.method = method,
-                        .path = path,
-                        .body = body.is_null() ? "" : opensearch::Dump(body),
-                        .timeout = kDefineIndexTimeout,
-                        .repeatable = false})
-      .status();
+  const opensearch::RestRequest request{.method = method,
+                                        .path = path,
+                                        .body = body.is_null() ? "" : opensearch::Dump(body),
+                                        .timeout = kDefineIndexTimeout,
+                                        .repeatable = false};
+  DROVER_ASSIGN_OR_RETURN(const opensearch::RestAnswer answer, live.Call(request));
+  const Status status = SuccessJson(request, answer).status();
+  return answer.status >= 500 && status.code() == StatusCode::kFailedPrecondition
+             ? Internal(Message(status))
+             : status;
+}
+
+StatusOr<json> ReadIfExists(RestClient& client, const std::string& path) {
+  const opensearch::RestRequest request{.path = path};
+  DROVER_ASSIGN_OR_RETURN(const opensearch::RestAnswer answer, client.Call(request));
+  return answer.status == 404 ? json::object() : SuccessJson(request, answer);
 }
 
 StatusOr<json> HoldersOfAlias(RestClient& client, const std::string& alias) {
-  DROVER_ASSIGN_OR_RETURN(const opensearch::RestAnswer answer,
-                          client.Call({.path = "/_alias/" + Escape(alias)}));
-  return answer.status == 200 ? opensearch::ParseJson(answer.body) : json::object();
+  return ReadIfExists(client, "/_alias/" + Escape(alias));
 }
 
 StatusOr<IndexDefinition> ReadDefinition(RestClient& client, const std::string& index) {
@@ -203,18 +211,16 @@ StatusOr<std::string> WhyNotExact(RestClient& client, const IndexDefinition& ind
   // A reindex replaces the index, and this copy only reads it.
   for (const char* name : {"read_only", "read_only_allow_delete", "read", "metadata"})
     settings.erase(std::string("index.blocks.") + name);
-  const std::vector<std::string> reasons = opensearch::WhyNotCopied(
-      index.name, {{"settings", settings}, {"mappings", {{"_doc", index.mappings}}}}, {});
-  // The advice that follows is for a reindex.
-  if (reasons.empty()) return WhyVectorsDiffer(client, index);
-  const std::string& first = reasons.front();
-  return first.substr(0, std::min(first.find(". "), first.find(", which reindexing")));
+  const auto obstacles = opensearch::FindCopyObstacles(
+      index.name, {{"settings", settings}, {"mappings", {{"_doc", index.mappings}}}});
+  if (obstacles.empty()) return WhyVectorsDiffer(client, index);
+  return obstacles.front().cause;
 }
 
 StatusOr<std::string> WriteIndexOf(RestClient& live, const std::string& stream) {
   const std::string path = "/_data_stream/" + Escape(stream);
-  DROVER_ASSIGN_OR_RETURN(const opensearch::RestAnswer there, live.Call({.path = path}));
-  if (there.status == 404) DROVER_RETURN_IF_ERROR(ChangeDefinition(live, "PUT", path));
+  DROVER_ASSIGN_OR_RETURN(const json there, ReadIfExists(live, path));
+  if (there.empty()) DROVER_RETURN_IF_ERROR(ChangeDefinition(live, "PUT", path));
   DROVER_ASSIGN_OR_RETURN(const json found, AskJson(live, {.path = path}));
   std::string index;
   for (const json& one : At(found, {"data_streams"})) {
@@ -225,15 +231,20 @@ StatusOr<std::string> WriteIndexOf(RestClient& live, const std::string& stream) 
   return FailedPrecondition("an index has the name of its data stream " + stream);
 }
 
+std::vector<std::string> UnmappedFields(const IndexDefinition& wanted,
+                                        const IndexDefinition& present) {
+  std::vector<std::string> names;
+  ListUnmappedFields(wanted.mappings, present.mappings, "", &names);
+  return names;
+}
+
 Status AddMissingFields(RestClient& live, const IndexDefinition& retained, IndexDefinition target,
                         std::vector<std::string>* omissions) {
   if (const json fields = MissingFields(retained.mappings, target.mappings); !fields.is_null()) {
     DROVER_RETURN_IF_ERROR(AddField(live, target.name, /*is_root=*/true, fields, std::identity()));
     DROVER_ASSIGN_OR_RETURN(target, ReadDefinition(live, target.name));
   }
-  std::vector<std::string> names;
-  ListUnmappedFields(retained.mappings, target.mappings, "", &names);
-  if (!names.empty())
+  if (const auto names = UnmappedFields(retained, target); !names.empty())
     omissions->push_back("the cluster has rejected the mapping of " + NearestInWords(names, "") +
                          ", which cannot be searched as before in this index");
   return OkStatus();

@@ -34,10 +34,16 @@ StatusOr<IndexDefinition> OpenForReading(opensearch::RestClient& node, const std
 // Why a copy of its documents would not be exact; empty if it would.
 StatusOr<std::string> WhyNotExact(opensearch::RestClient& client, const IndexDefinition& index);
 
+// The fields of `wanted` that `present` lacks, or has with another type.
+std::vector<std::string> UnmappedFields(const IndexDefinition& wanted,
+                                        const IndexDefinition& present);
+
+// An empty object only for a 404.
+StatusOr<nlohmann::json> ReadIfExists(opensearch::RestClient& client, const std::string& path);
 // By index.
 StatusOr<nlohmann::json> HoldersOfAlias(opensearch::RestClient& client, const std::string& alias);
 
-// Sends a request once. A null `body` is none.
+// Sends a request once. A null `body` is none. FAILED_PRECONDITION only for a rejection.
 Status ChangeDefinition(opensearch::RestClient& live, const std::string& method,
                         const std::string& path, const nlohmann::json& body = {});
 // The name of its write index, after creating the stream if it is missing.

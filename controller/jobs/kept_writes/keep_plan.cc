@@ -8,10 +8,11 @@
 #include "controller/jobs/kept_writes/closed_index.h"
 #include "controller/jobs/kept_writes/copy_permissions.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
+#include "controller/jobs/kept_writes/shard_copy.h"
 #include "controller/model/agent_protocol.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/rollback/revert_plan.h"
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -35,7 +36,7 @@ Status CheckHostForCopy(const std::string& name, const rollout::World& world) {
 
 // While the newer version runs, it knows its own changes.
 Status PreviewChanges(opensearch::RestClient& live, const rollout::WriteMarks& marks,
-                      std::vector<std::string>* not_kept) {
+                      std::vector<rollout::Loss>* losses) {
   RetainedContents now;
   DROVER_ASSIGN_OR_RETURN(now.marks,
                           ReadWriteMarks(live, opensearch::Checkpoint::kLocal, &now.started));
@@ -44,7 +45,12 @@ Status PreviewChanges(opensearch::RestClient& live, const rollout::WriteMarks& m
     DROVER_ASSIGN_OR_RETURN(const IndexDefinition index, ReadDefinition(live, name));
     DROVER_ASSIGN_OR_RETURN(std::string why, WhyNotExact(live, WithoutObstacles(index)));
     if (why.empty() && !changed.is_rewound) why = changed.gap;
-    if (!why.empty()) not_kept->push_back(std::string(name).append(": ").append(why));
+    if (why.empty()) continue;
+    rollout::Loss& loss = losses->emplace_back(rollout::Loss{name, why});
+    for (const ChangedShard& one : changed.shards) {
+      loss.documents += CountChanged(live, name, one.shard, one.backup.operations)
+                            .value_or(one.retained.operations - one.backup.operations);
+    }
   }
   return OkStatus();
 }
@@ -88,7 +94,7 @@ Status CheckPlannedMarks(const rollout::Plan& rollback) {
 
 bool MustReadMarks(const rollout::Rollout& rollback, rollout::CopyStage stage) {
   return stage != rollout::CopyStage::kOpen && LacksMarksOfVolumes(*rollback.plan) &&
-         !rollback.writes.backup.is_read;
+         !rollback.writes.backup().is_read;
 }
 
 rollout::CopyPreview PreviewCopy(const Parts& parts, const rollout::Plan& plan,
@@ -102,11 +108,9 @@ rollout::CopyPreview PreviewCopy(const Parts& parts, const rollout::Plan& plan,
     status = CheckCopyPermissions(*live, world.cluster);
     preview.needs_admin_certificate = status.code() == StatusCode::kPermissionDenied;
     // The cluster may be one that an earlier attempt has filled.
-    const Status seen =
-        status.ok() && plan.undo->first_attempt.empty() && !LacksMarksOfVolumes(plan)
-            ? PreviewChanges(*live, plan.undo->expected.marks, &preview.not_kept)
-            : OkStatus();
-    if (!seen.ok()) preview.not_kept.push_back("perhaps more: " + Message(seen));
+    // What cannot be read now, the copy finds out.
+    if (status.ok() && plan.undo->first_attempt.empty() && !LacksMarksOfVolumes(plan))
+      PreviewChanges(*live, plan.undo->expected.marks, &preview.losses).IgnoreError();
     if (status.code() == StatusCode::kUnavailable) status = OkStatus();  // nothing is known
   }
   if (!status.ok()) preview.obstacle = Message(status);
@@ -131,9 +135,8 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
   plan.writes = rollback->writes;
   plan.marks = MarksOfBackup(*rollback);
   plan.shown.set_rollback(rollback->id.str());
-  plan.shown.set_is_complete(
-      plan.writes.state == rollout::WritesState::kKept ||
-      (plan.writes.state == rollout::WritesState::kUnrecorded && !undo.lossy));
+  plan.shown.set_is_complete(plan.writes.state() == rollout::WritesState::kKept ||
+                             (plan.writes.state() == rollout::WritesState::kNone && !undo.lossy));
   if (plan.shown.is_complete()) return plan;
   DROVER_RETURN_IF_ERROR(CheckMarks(plan.marks));
   DROVER_ASSIGN_OR_RETURN(const rollout::World world, parts.coordinator->Observe(cluster));
@@ -149,7 +152,7 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
     DROVER_RETURN_IF_ERROR(CheckRetainedData(*parts.leftovers, source));
   plan.shown.set_retained(rollout::RetainedName(
       undo.first_attempt.empty() ? rollback->id : RolloutId(undo.first_attempt)));
-  if (undo.attempt_has_served || (!undo.first_attempt.empty() && !undo.keeps_writes))
+  if (undo.attempt_has_served || (!undo.first_attempt.empty() && !undo.KeepsWrites()))
     plan.shown.add_notes("what was written between the attempts at the rollback is not copied");
   plan.live = live;
   plan.version = rollout::ParseVersion(rollback->plan->Target()).value_or(rollout::Version());

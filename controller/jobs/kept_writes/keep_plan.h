@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "controller/jobs/kept_writes/retained_node.h"
-#include "controller/rollout/rollback/planned_copy.h"
+#include "controller/rollout/writes/planned_copy.h"
 #include "drover/control/v1/index.pb.h"
 
 namespace drover::jobs {
@@ -26,7 +26,7 @@ struct KeepPlan {
   std::vector<RetainedSource> sources = {};
 
   [[nodiscard]] bool HasFinished(const std::string& index) const {
-    return std::ranges::count(writes.copy.finished, index) > 0;
+    return std::ranges::count(writes.copy().finished, index) > 0;
   }
 };
 

@@ -11,7 +11,7 @@
 #include "controller/jobs/kept_writes/merge.h"
 #include "controller/jobs/temporary_node/failures.h"
 #include "controller/opensearch/http/cancel_scope.h"
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -38,8 +38,8 @@ rollout::Record EventOfKeptWrites(const KeepWritesResponse& ending, const std::s
 rollout::WritesUpdated UpdateAfter(const KeepPlan& plan, const KeepWritesResponse& ending,
                                    const std::string& by) {
   rollout::WritesUpdated update{
-      ending.is_complete() ? rollout::WritesState::kKept : rollout::WritesState::kWaiting,
-      ResultOfMerge(plan.writes.copy, ending)};
+      ending.is_complete() ? rollout::WritesState::kKept : rollout::WritesState::kMissing,
+      ResultOfMerge(plan.writes.copy(), ending)};
   std::vector<std::string> whole;
   for (const control::v1::KeptIndex& index : ending.indexes()) {
     if (index.reason().empty()) whole.push_back(index.name());
@@ -104,19 +104,19 @@ class KeepingSource final : public Source<KeepWritesResponse> {
       messages_.resize(1);
       messages_.back().set_text(text);
     };
-    const auto wait = [this](Millis delay) {
+    const CopyWait wait = WithStallLimit([this](Millis delay) {
       std::unique_lock guard(mutex_);
       return closed_.wait_for(guard, delay, [this] { return is_closed_.load(); })
                  ? Aborted("the copy was interrupted")
                  : OkStatus();
-    };
+    });
     tell("Starting a temporary node on a copy of the retained data");
     RetainedCluster retained(parts, plan_.sources, wait);
-    return MergeWrites(plan_, retained, wait,
-                       [&tell](const std::string& index, uint64_t done, uint64_t total) {
-                         tell("Copying the writes to " + index + ": " + std::to_string(done) +
-                              " of " + std::to_string(total) + " operations in all");
-                       });
+    return MergeWrites(
+        {plan_, retained, wait, [&tell](const std::string& index, uint64_t done, uint64_t total) {
+           tell("Copying the writes to " + index + ": " + std::to_string(done) + " of " +
+                std::to_string(total) + " operations in all");
+         }});
   } catch (const std::exception&) {
     // Its text could quote a document.
     return Internal("an answer of OpenSearch had an unexpected form");

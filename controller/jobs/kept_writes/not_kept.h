@@ -9,7 +9,7 @@
 #include <vector>
 #include "controller/opensearch/documents/bulk_writer.h"
 #include "controller/opensearch/parse/json_access.h"
-#include "controller/rollout/retained_writes.h"
+#include "controller/rollout/writes/retained_writes.h"
 #include "drover/control/v1/index.pb.h"
 
 namespace drover::jobs {
@@ -34,6 +34,11 @@ inline void NoteNotKept(const Status& error, uint64_t documents, control::v1::Ke
 // By the name of an index, or of another object of the cluster.
 using KeptIndexes = std::map<std::string, control::v1::KeptIndex>;
 
+inline uint64_t HandledDocuments(const control::v1::KeptIndex& index) {
+  return index.created() + index.updated() + index.present() + index.superseded() +
+         index.not_kept();
+}
+
 // Adds what a copy has done to what earlier ones have.
 inline void AddToResult(const control::v1::KeptIndex& index, rollout::CopyResult* copy) {
   copy->copied += index.created() + index.updated();
@@ -41,12 +46,8 @@ inline void AddToResult(const control::v1::KeptIndex& index, rollout::CopyResult
   std::vector<std::string>& names = index.is_system() ? copy->of_plugins : copy->finished;
   if (!index.can_retry() && std::ranges::count(names, index.name()) == 0)
     names.push_back(index.name());
-  copy->is_final = copy->is_final && !index.can_retry();
-  if (index.reason().empty()) return;
-  const std::string count = " (" + std::to_string(index.not_kept()) +
-                            (index.not_kept() == 1 ? " document)" : " documents)");
-  copy->problems.push_back(index.name() + ": " + index.reason() +
-                           (index.not_kept() > 0 ? count : ""));
+  if (!index.reason().empty())
+    copy->losses.push_back({index.name(), index.reason(), index.not_kept(), index.can_retry()});
 }
 
 // The owner can lift a block, open an index or allow larger requests, but change no mapping. So

@@ -13,24 +13,45 @@ namespace drover::jobs {
 
 using opensearch::At;
 
-StatusOr<std::map<opensearch::ShardOfIndex, ShardSize>> ReadShardSizes(
-    opensearch::RestClient& client) {
+namespace {
+
+Status ReadCopies(opensearch::RestClient& client, RetainedContents* contents) {
+  DROVER_ASSIGN_OR_RETURN(
+      const nlohmann::json state,
+      AskJson(client,
+              {.path = "/_cluster/state/metadata,routing_table?filter_path=metadata.indices."
+                       "*.in_sync_allocations,routing_table.indices.*.shards.*.allocation_id"}));
+  for (const opensearch::ShardOfIndex& shard : contents->started) {
+    const std::string number = std::to_string(shard.second);
+    for (const auto& copy :
+         At(state, {"routing_table", "indices", shard.first.c_str(), "shards", number.c_str()}))
+      contents->allocations[shard] = opensearch::Text(At(copy, {"allocation_id", "id"}));
+  }
+  for (const auto& index : At(state, {"metadata", "indices"})) {
+    for (const auto& ids : At(index, {"in_sync_allocations"})) {
+      for (std::string& id : opensearch::Texts(ids)) contents->in_sync.insert(std::move(id));
+    }
+  }
+  return OkStatus();
+}
+
+}  // namespace
+
+StatusOr<ShardSizes> ReadShardSizes(opensearch::RestClient& client) {
   DROVER_ASSIGN_OR_RETURN(
       const nlohmann::json stats,
       AskJson(
           client,
           {.path =
-               "/_stats/docs,store?level=shards&expand_wildcards=all&forbid_closed_indices=false&"
-               "filter_path=indices.*.shards.*.routing.primary,indices.*.shards.*.docs.count,"
-               "indices.*.shards.*.store.size_in_bytes"}));
-  std::map<opensearch::ShardOfIndex, ShardSize> sizes;
+               "/_stats/docs?level=shards&expand_wildcards=all&forbid_closed_indices=false&"
+               "filter_path=indices.*.shards.*.routing.primary,indices.*.shards.*.docs.count"}));
+  ShardSizes sizes;
   for (const auto& [name, index] : At(stats, {"indices"}).items()) {
     for (const auto& [shard, copies] : At(index, {"shards"}).items()) {
       for (const nlohmann::json& copy : copies) {
         if (!opensearch::Truth(At(copy, {"routing", "primary"}))) continue;
-        sizes[{name, opensearch::Unsigned(shard)}] = {
-            opensearch::Unsigned(At(copy, {"docs", "count"})),
-            opensearch::Unsigned(At(copy, {"store", "size_in_bytes"}))};
+        sizes[{name, opensearch::Unsigned(shard)}] =
+            opensearch::Unsigned(At(copy, {"docs", "count"}));
       }
     }
   }
@@ -50,6 +71,7 @@ RetainedCluster::RetainedCluster(const Parts& parts, std::vector<RetainedSource>
     : parts_(parts), sources_(std::move(sources)), wait_(std::move(wait)) {
   for (const RetainedSource& source : sources_) hosts_[source.host];
   state_.nodes.resize(sources_.size());
+  failures_.resize(sources_.size());
 }
 
 bool RetainedCluster::IsOpen(size_t node) const {
@@ -85,6 +107,7 @@ Status RetainedCluster::ReadNode(size_t node) {
   for (const nlohmann::json& one : At(metadata, {"index-graveyard", "tombstones"}))
     contents.deleted.insert(opensearch::Text(At(one, {"index", "index_uuid"})));
   DROVER_ASSIGN_OR_RETURN(auto indexes, ReadDefinitions(client));
+  if (sources_.size() > 1) DROVER_RETURN_IF_ERROR(ReadCopies(client, &contents));
   opensearch::IsmAssignments policies;
   if (contents.started.contains({rollout::kIsmIndex, 0})) {
     DROVER_ASSIGN_OR_RETURN(policies, opensearch::ReadIsmAssignments(client));
@@ -95,6 +118,7 @@ Status RetainedCluster::ReadNode(size_t node) {
     state_.policies = std::move(policies);
   if (!is_newest) return OkStatus();
   newest_ = started->state_version();
+  newest_node_ = node;
   state_.marks = contents.marks;
   state_.metadata_blocks = started->metadata_blocks();
   state_.metadata = std::move(metadata);
@@ -104,7 +128,25 @@ Status RetainedCluster::ReadNode(size_t node) {
 
 Status RetainedCluster::ReadHost(const std::string& host) {
   for (size_t node = 0; node < sources_.size(); ++node) {
-    if (sources_[node].host == host) DROVER_RETURN_IF_ERROR(ReadNode(node));
+    if (sources_[node].host != host) continue;
+    Status& status = failures_[node] = ReadNode(node);
+    if (status.code() != StatusCode::kFailedPrecondition) DROVER_RETURN_IF_ERROR(status);
+    if (!status.ok()) state_.nodes[node] = {};
+  }
+  return OkStatus();
+}
+
+// A node that cannot be read may have had the only current copy of a shard. If it ran until the
+// stop, it may also have had the newest cluster state, unless most others were read.
+Status RetainedCluster::LeaveOutUnreadNodes() {
+  const auto unread = std::ranges::find_if_not(failures_, &Status::ok);
+  if (unread == failures_.end()) return OkStatus();
+  const auto read = static_cast<size_t>(std::ranges::count_if(failures_, &Status::ok));
+  if (read == 0) return *unread;
+  DropOutdatedCopies(newest_node_, &state_.nodes);
+  for (size_t node = 0; node < sources_.size() && 2 * read <= sources_.size(); ++node) {
+    if (failures_[node].ok() || sources_[node].was_down) continue;
+    state_.doubts.push_back({"", Message(failures_[node]) + "; it may have later writes", 0, true});
   }
   return OkStatus();
 }
@@ -121,6 +163,7 @@ StatusOr<const RetainedState*> RetainedCluster::Read() {
     status.Update(read.get());
   }
   DROVER_RETURN_IF_ERROR(status);
+  DROVER_RETURN_IF_ERROR(LeaveOutUnreadNodes());
   is_read_ = true;
   return &state_;
 }

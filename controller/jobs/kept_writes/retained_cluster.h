@@ -28,24 +28,24 @@ struct RetainedState {
   std::map<std::string, IndexDefinition> indexes;
   opensearch::IsmAssignments policies;
   std::vector<std::string> metadata_blocks;  // the indexes that had one
+  std::vector<rollout::Loss> doubts;         // about the nodes that could not be read
 
   // The indexes that have the alias, with its options.
   [[nodiscard]] std::map<std::string, nlohmann::json> HoldersOf(const std::string& alias) const;
 };
 
 // The size of each shard that has a primary.
-StatusOr<std::map<opensearch::ShardOfIndex, ShardSize>> ReadShardSizes(
-    opensearch::RestClient& client);
+StatusOr<ShardSizes> ReadShardSizes(opensearch::RestClient& client);
 
 // A host runs one temporary node at a time, and the hosts work side by side.
 class RetainedCluster {
  public:
-  // `wait` sleeps, and an error of it ends a start. Several threads may call it.
+  // `wait` is a CopyWait. Several threads may call it.
   RetainedCluster(const Parts& parts, std::vector<RetainedSource> sources,
                   std::function<Status(Millis)> wait);
 
   // Only the first success starts nodes. No copy of a shard can be chosen before every node has
-  // shown what it has.
+  // shown what it has, or has failed to start.
   StatusOr<const RetainedState*> Read();
   [[nodiscard]] bool IsOpen(size_t node) const;
   // Also lifts what keeps that index from being read. It is valid until the next call.
@@ -62,6 +62,7 @@ class RetainedCluster {
   StatusOr<RetainedNode*> Start(size_t node);
   Status ReadNode(size_t node);
   Status ReadHost(const std::string& host);
+  Status LeaveOutUnreadNodes();
 
   const Parts& parts_;
   const std::vector<RetainedSource> sources_;
@@ -72,6 +73,8 @@ class RetainedCluster {
   std::mutex mutex_;
   RetainedState state_;                   // guarded by mutex_ during Read
   std::pair<uint64_t, uint64_t> newest_;  // likewise
+  size_t newest_node_ = 0;                // likewise
+  std::vector<Status> failures_;          // by node
 };
 
 }  // namespace drover::jobs

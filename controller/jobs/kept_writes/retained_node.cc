@@ -15,6 +15,7 @@
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::jobs {
 namespace {
@@ -23,8 +24,8 @@ constexpr Millis kStartPoll{250};
 // OpenSearch accepts requests of 100 MB.
 constexpr uint64_t kLongestDocument = uint64_t{128} << 20;
 constexpr int kMostRestarts = 20;
-// It may have to pull an image, copy files that cannot be linked, and replay translogs.
-constexpr Millis kLongestStart = std::chrono::minutes(30);
+// A longer one is often an answer that is too large for the heap.
+constexpr Millis kLongestBusyWait{1'000};
 
 Status WhyEnded(const fleet::RehearsalView& view) {
   if (!view.error.ok()) return view.error;
@@ -32,7 +33,7 @@ Status WhyEnded(const fleet::RehearsalView& view) {
       view.oom_killed ? "it was killed for lack of memory" : health::RootCause(view.log);
   if (cause.empty() && !view.log.empty()) cause = view.log.back();
   return FailedPrecondition("its temporary node has exited with code " +
-                            std::to_string(view.exit_code) + ": " + cause);
+                            std::to_string(view.exit_code) + (cause.empty() ? "" : ": " + cause));
 }
 
 // What the plans say of a node, because it may be down.
@@ -103,9 +104,10 @@ StatusOr<std::vector<RetainedSource>> PlanRetainedSources(const rollout::Upgrade
                                               &rollout::PlannedMember::name);
       const rollout::NodeView node = NodeOfPlan(member, *upgrade->plan);
       const bool has_shards = !member.had_no_data && (member.roles.empty() || node.HoldsData());
-      by_node[member.name] =
-          has_shards ? std::optional(PlanRetainedSource(revert, member, node, watermark))
-                     : std::nullopt;
+      std::optional<RetainedSource>& source = by_node[member.name] = std::nullopt;
+      if (!has_shards) continue;
+      source = PlanRetainedSource(revert, member, node, watermark);
+      source->was_down = member.was_down;
     }
   }
   std::vector<RetainedSource> sources;
@@ -129,13 +131,21 @@ RetainedNode::~RetainedNode() {
     LogWarning("api", Message(ended));
 }
 
+// The pull and the copy of the files count as progress.
+StatusOr<fleet::RehearsalView> RetainedNode::Look() {
+  DROVER_ASSIGN_OR_RETURN(fleet::RehearsalView view, host_->Look());
+  if (view.state == fleet::RehearsalView::State::kPreparing)
+    DROVER_RETURN_IF_ERROR(wait_(Millis(0)));
+  return view;
+}
+
 // Without that, the node would wait for the votes of the others.
 Status RetainedNode::Bootstrap(const std::function<Status(Millis)>& wait,
                                fleet::RehearsalOrder* order) {
   DROVER_ASSIGN_OR_RETURN(fleet::RehearsalView view, host_->Start(*order));
   while (view.state != fleet::RehearsalView::State::kEnded) {
     DROVER_RETURN_IF_ERROR(wait(kStartPoll));
-    DROVER_ASSIGN_OR_RETURN(view, host_->Look());
+    DROVER_ASSIGN_OR_RETURN(view, Look());
   }
   RE2::PartialMatch(Joined(view.log, "\n"), R"(\(term, version\) pair is \((\d+), (\d+)\))",
                     &state_version_.first, &state_version_.second);
@@ -145,11 +155,11 @@ Status RetainedNode::Bootstrap(const std::function<Status(Millis)>& wait,
 }
 
 Status RetainedNode::Start() {
-  const auto until = std::chrono::steady_clock::now() + kLongestStart;
+  const auto until = std::chrono::steady_clock::now() + rollout::kLongestNodeStart;
   const auto limited = [&](Millis delay) {
     if (std::chrono::steady_clock::now() < until) return wait_(delay);
-    return Unavailable("its temporary node has not started within " +
-                       FormatDuration(kLongestStart));
+    return FailedPrecondition("its temporary node has not started within " +
+                              FormatDuration(rollout::kLongestNodeStart));
   };
   DROVER_RETURN_IF_ERROR(host_->End(/*keep=*/false));
   fleet::RehearsalOrder order = source_.order;
@@ -159,9 +169,15 @@ Status RetainedNode::Start() {
   spec.name = source_.name + " (retained data)";
   spec.endpoints = {"its temporary node"};
   std::optional<NodeRecovery> node;
-  while (!node || !node->StopJobs().ok() || !node->HasRecovered().value_or(false)) {
+  for (;;) {
+    if (node && node->StopJobs().ok()) {
+      const StatusOr<bool> has_recovered = node->HasRecovered();
+      if (has_recovered.value_or(false)) break;
+      // It is replaying its translogs.
+      if (has_recovered.ok()) DROVER_RETURN_IF_ERROR(limited(Millis(0)));
+    }
     DROVER_RETURN_IF_ERROR(limited(kStartPoll));
-    DROVER_ASSIGN_OR_RETURN(const fleet::RehearsalView view, host_->Look());
+    DROVER_ASSIGN_OR_RETURN(const fleet::RehearsalView view, Look());
     if (view.state == fleet::RehearsalView::State::kEnded) return WhyEnded(view);
     if (node) continue;
     const auto confirmed = ConfirmedNode::Confirm(host_);
@@ -170,11 +186,15 @@ Status RetainedNode::Start() {
     client_ = std::make_shared<opensearch::RestClient>(spec, opensearch::RestOptions(), *confirmed);
     node.emplace(*client_);
   }
+  client_->RepeatWhileBusy([this](Millis delay) {
+    return delay <= kLongestBusyWait ? wait_(delay) : Unavailable("its temporary node has failed");
+  });
   DROVER_ASSIGN_OR_RETURN(metadata_blocks_, LiftMetadataBlocks(*client_));
   return OkStatus();
 }
 
 StatusOr<std::shared_ptr<opensearch::RestClient>> RetainedNode::Access(bool has_failed) {
+  if (!has_failed) DROVER_RETURN_IF_ERROR(wait_(Millis(0)));
   if (!has_failed || client_->Call({.path = "/"}).ok()) return client_;
   if (++restarts_ > kMostRestarts) return Unavailable("its temporary node keeps ending");
   DROVER_RETURN_IF_ERROR(Start());

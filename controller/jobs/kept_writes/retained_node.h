@@ -18,6 +18,7 @@ namespace drover::jobs {
 struct RetainedSource {
   std::string name, host, id;  // the last is that of its rehearsal
   fleet::RehearsalOrder order;
+  bool was_down = false;  // while the others served
 };
 
 // The data nodes whose data `rollback`, or an earlier attempt in `history`, has retained first.
@@ -27,7 +28,7 @@ StatusOr<std::vector<RetainedSource>> PlanRetainedSources(const rollout::Upgrade
 
 class RetainedNode {
  public:
-  // `wait` sleeps, and an error of it ends a start.
+  // `wait` is a CopyWait.
   RetainedNode(const Parts& parts, RetainedSource source, std::function<Status(Millis)> wait);
   RetainedNode(const RetainedNode&) = delete;
   RetainedNode& operator=(const RetainedNode&) = delete;
@@ -46,6 +47,7 @@ class RetainedNode {
   opensearch::RestClient& client() { return *client_; }
 
  private:
+  StatusOr<fleet::RehearsalView> Look();
   Status Bootstrap(const std::function<Status(Millis)>& wait, fleet::RehearsalOrder* order);
 
   const Parts& parts_;

@@ -4,7 +4,6 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <thread>
@@ -19,7 +18,7 @@
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/identity.h"
-#include "controller/rollout/rollback/closed_start.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::jobs {
 namespace {
@@ -27,7 +26,7 @@ namespace {
 using opensearch::At;
 using Steady = std::chrono::steady_clock;
 
-constexpr Millis kSessionPoll{1'000}, kProgressInterval{2'000};
+constexpr Millis kSessionPoll{1'000};
 
 StatusOr<rollout::Watermark> ReadHighWatermark(opensearch::RestClient& live) {
   DROVER_ASSIGN_OR_RETURN(
@@ -51,6 +50,7 @@ StatusOr<rollout::Watermark> ReadHighWatermark(opensearch::RestClient& live) {
 Status AwaitPrimaries(opensearch::RestClient& live, const std::function<Status(Millis)>& wait) {
   const opensearch::RestRequest request{.path =
                                             "/_cluster/health?wait_for_status=yellow&timeout=3s"};
+  nlohmann::json active;
   for (bool was_idle = false;;) {
     DROVER_ASSIGN_OR_RETURN(const opensearch::RestAnswer answer, live.Call(request));
     DROVER_ASSIGN_OR_RETURN(const nlohmann::json health, SuccessJson(request, answer, 408));
@@ -62,7 +62,8 @@ Status AwaitPrimaries(opensearch::RestClient& live, const std::function<Status(M
                          At(health, {"number_of_in_flight_fetch"}) == 0 &&
                          At(blocks, {"blocks", "global", "1"}).is_null();
     if (std::exchange(was_idle, is_idle) && is_idle) return OkStatus();
-    DROVER_RETURN_IF_ERROR(wait(Millis(0)));
+    const nlohmann::json& now = At(health, {"active_primary_shards"});
+    DROVER_RETURN_IF_ERROR(wait(Millis(std::exchange(active, now) == now ? 1 : 0)));
   }
 }
 
@@ -148,20 +149,21 @@ class RollbackCopier::Session {
   void Work() {
     const opensearch::CancelScope scope(is_canceled_);
     while (const std::optional<CopyOrder> order = Take()) {
-      rollout::CopyEnded ended{order->id, order->rollback.writes.copy};
+      rollout::CopyEnded ended{order->id};
+      if (order->stage == rollout::CopyStage::kOpen) ended.copy = order->rollback.writes.copy();
       const Status status = Perform(*order, &ended);
-      const bool is_closed_copy =
-          status.ok() && order->stage == rollout::CopyStage::kClosed && !ended.backup.is_read;
-      if (!status.ok() || order->stage == rollout::CopyStage::kOpen) retained_.reset();
+      const bool is_last = order->stage != rollout::CopyStage::kPrepare && !ended.backup.is_read;
+      // Its revert needs the retained data, and the memory.
+      if (!status.ok() || order->stage == rollout::CopyStage::kOpen || !ended.copy.losses.empty())
+        retained_.reset();
       ended.error = Message(status);
       if (!status.ok()) LogWarning("api", "rollback " + rollback_.str() + ": " + ended.error);
       ended.may_pass =
           status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kNotFound ||
           status.code() == StatusCode::kDeadlineExceeded || status.code() == StatusCode::kAborted;
-      const bool fills_later = !ended.copy.deferred.empty();
       if (order->stage != rollout::CopyStage::kPrepare && !is_canceled_)
         order->report(std::move(ended));
-      if (is_closed_copy && !fills_later) retained_.reset();
+      if (is_last) retained_.reset();
       const std::lock_guard lock(mutex_);
       is_preparing_ = false;
     }
@@ -169,8 +171,9 @@ class RollbackCopier::Session {
     has_ended_ = true;
   }
 
-  // By the last reports of the hosts.
-  Status CheckStillClosed(const rollout::Plan& plan, rollout::CopyEnded* ended) const {
+  // By the last reports of the hosts. After a failed request, the nodes also have to run.
+  Status CheckStillClosed(const rollout::Plan& plan, bool has_failed,
+                          rollout::CopyEnded* ended) const {
     for (const rollout::PlannedMember& node : plan.members) {
       const std::optional<rollout::HostView> host = parts_.agents->Host(node.host);
       if (!host || !host->connected)
@@ -178,9 +181,10 @@ class RollbackCopier::Session {
       const rollout::ProjectView* project = host->Project(node.project);
       const rollout::ServiceView* service =
           project == nullptr ? nullptr : project->Service(node.service);
-      if (service == nullptr || !service->container || service->container->closed ||
-          service->container->state != "running")
-        continue;
+      const bool runs =
+          service != nullptr && service->container && service->container->state == "running";
+      if (!runs && has_failed) return Unavailable(node.name + " does not run");
+      if (!runs || service->container->closed) continue;
       ended->is_open = true;
       return FailedPrecondition(node.name + " is open to clients");
     }
@@ -198,7 +202,7 @@ class RollbackCopier::Session {
     // An image may ignore the closing.
     ended->is_open = live->Call({.path = "/"}).ok();
     if (ended->is_open) return FailedPrecondition("the cluster is open to clients");
-    DROVER_RETURN_IF_ERROR(CheckStillClosed(plan, ended));
+    DROVER_RETURN_IF_ERROR(CheckStillClosed(plan, false, ended));
     spec.endpoints = ClosedEndpoints(spec);
     live = parts_.rest_client(spec);
     live->Bind(IdentityOf(order.rollback));
@@ -209,17 +213,16 @@ class RollbackCopier::Session {
     const rollout::Rollout& rollback = order.rollback;
     const bool reads_marks = MustReadMarks(rollback, order.stage);
     if (!reads_marks) DROVER_RETURN_IF_ERROR(CheckMarks(MarksOfBackup(rollback)));
-    const auto wait = std::bind_front(&Session::Wait, this);
+    DROVER_RETURN_IF_ERROR(wait_(Millis(0)));
     if (!retained_) {
       const std::string undone = rollback.plan->undo.value_or(rollout::Undo()).rollout;
       DROVER_ASSIGN_OR_RETURN(
           const auto history,
           driver::LoadHistory(*parts_.rollouts, rollback.plan->spec.name, undone));
       DROVER_ASSIGN_OR_RETURN(auto sources, PlanRetainedSources(history, rollback, {}));
-      retained_.emplace(parts_, std::move(sources), wait);
+      retained_.emplace(parts_, std::move(sources), wait_);
     }
-    DROVER_RETURN_IF_ERROR(retained_->Read().status());
-    if (order.stage == rollout::CopyStage::kPrepare) return OkStatus();
+    if (order.stage == rollout::CopyStage::kPrepare) return retained_->Read().status();
     KeepPlan plan{
         .cluster = rollback.plan->spec.name,
         .shown = {},
@@ -229,52 +232,37 @@ class RollbackCopier::Session {
     DROVER_ASSIGN_OR_RETURN(plan.live, Connect(order, ended));
     DROVER_RETURN_IF_ERROR(AwaitPrimaries(*plan.live, [this](Millis delay) {
       retained_->KeepAlive();
-      return Wait(delay);
+      return wait_(delay);
     }));
     if (reads_marks) {
       DROVER_ASSIGN_OR_RETURN(ended->backup, ReadRestoredMarks(*plan.live));
       return OkStatus();
     }
     DROVER_ASSIGN_OR_RETURN(plan.watermark, ReadHighWatermark(*plan.live));
-    const bool mirrors =
-        order.stage == rollout::CopyStage::kClosed || !rollback.writes.copy.deferred.empty();
-    return mirrors ? Mirror(order, plan, ended) : Merge(order, plan, ended);
+    const auto wait = [&](Millis delay) {
+      DROVER_RETURN_IF_ERROR(wait_(delay));
+      return StartsClosed(rollback) ? CheckStillClosed(*rollback.plan, delay > Millis(0), ended)
+                                    : OkStatus();
+    };
+    const auto progress = [&order](const std::string& /*index*/, uint64_t done, uint64_t total) {
+      order.report(rollout::CopyProgressed{order.id, done, total});
+    };
+    const CopyJob job{plan, *retained_, wait, progress};
+    return order.stage == rollout::CopyStage::kClosed ? CopyWhileClosed(job, &ended->copy)
+                                                      : Merge(job, &ended->copy);
   } catch (const std::exception&) {
     // Its text could quote a document.
     return Internal("an answer of OpenSearch had an unexpected form");
   }
 
-  Status Mirror(const CopyOrder& order, const KeepPlan& plan, rollout::CopyEnded* ended) {
-    Steady::time_point next_report;
-    const auto go_on = [&](Millis delay, uint64_t done, uint64_t total) {
-      DROVER_RETURN_IF_ERROR(Wait(delay));
-      if (StartsClosed(order.rollback))
-        DROVER_RETURN_IF_ERROR(CheckStillClosed(*order.rollback.plan, ended));
-      if (Steady::now() < next_report || total == 0) return OkStatus();
-      next_report = Steady::now() + kProgressInterval;
-      retained_->KeepAlive();
-      order.report(rollout::CopyProgressed{order.id, done, total});
-      return CheckDisks(*plan.live, plan.watermark);
-    };
-    const ClosedCopyOrder copy{*retained_,   *plan.live, plan.marks,
-                               plan.version, go_on,      plan.writes.backup.is_read};
-    return order.stage == rollout::CopyStage::kClosed ? CopyWhileClosed(copy, &ended->copy)
-                                                      : CopyDeferred(copy, &ended->copy);
-  }
-
-  Status Merge(const CopyOrder& order, const KeepPlan& plan, rollout::CopyEnded* ended) {
-    const auto progress = [&order](const std::string& /*index*/, uint64_t done, uint64_t total) {
-      order.report(rollout::CopyProgressed{order.id, done, total});
-    };
-    DROVER_ASSIGN_OR_RETURN(
-        auto ending,
-        MergeWrites(plan, *retained_, std::bind_front(&Session::Wait, this), progress));
+  static Status Merge(const CopyJob& job, rollout::CopyResult* copy) {
+    DROVER_ASSIGN_OR_RETURN(auto ending, MergeWrites(job));
     for (control::v1::KeptIndex& index : *ending.mutable_indexes()) {
       if (index.was_deleted() && !index.is_system())
         index.set_reason("it was deleted, but stays because clients may have used it since");
     }
-    ended->copy = ResultOfMerge(plan.writes.copy, ending);
-    std::ranges::copy(ending.notes(), std::back_inserter(ended->copy.problems));
+    *copy = ResultOfMerge(*copy, ending);
+    for (const std::string& note : ending.notes()) copy->losses.push_back({"", note});
     return OkStatus();
   }
 
@@ -286,6 +274,7 @@ class RollbackCopier::Session {
   bool is_ending_ = false, is_preparing_ = false;  // likewise
   Steady::time_point next_look_;                   // likewise
   std::atomic<bool> is_canceled_ = false, has_ended_ = false;
+  const CopyWait wait_ = WithStallLimit(std::bind_front(&Session::Wait, this));
   std::optional<RetainedCluster> retained_;
   std::thread worker_;
 };

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <tuple>
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -46,6 +46,14 @@ std::optional<size_t> NewestCopy(const std::vector<RetainedContents>& nodes,
     newest = std::max(newest, std::optional(std::tuple(mark.term, mark.operations, node)));
   }
   return newest ? std::optional(std::get<2>(*newest)) : std::nullopt;
+}
+
+void DropOutdatedCopies(size_t newest, std::vector<RetainedContents>* nodes) {
+  for (RetainedContents& node : *nodes) {
+    std::erase_if(node.started, [&](const opensearch::ShardOfIndex& shard) {
+      return !(*nodes)[newest].in_sync.contains(node.allocations[shard]);
+    });
+  }
 }
 
 std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& backup,

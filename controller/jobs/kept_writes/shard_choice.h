@@ -12,16 +12,18 @@
 
 namespace drover::jobs {
 
-struct ShardSize {
-  uint64_t documents = 0, bytes = 0;  // with nested documents
-};
+// The number of documents in each shard, with nested ones.
+using ShardSizes = std::map<opensearch::ShardOfIndex, uint64_t>;
 
 // What one node's retained data has. A node that stopped early has an older state.
 struct RetainedContents {
   rollout::WriteMarks marks;
   std::set<opensearch::ShardOfIndex> started;
   std::set<std::string> deleted;  // the UUIDs in its index graveyard
-  std::map<opensearch::ShardOfIndex, ShardSize> sizes = {};
+  ShardSizes sizes = {};
+  // Of one node of several: the allocation IDs of its copies, and all that it knows to be in sync.
+  std::map<opensearch::ShardOfIndex, std::string> allocations = {};
+  std::set<std::string> in_sync = {};
 };
 
 struct ChangedShard {
@@ -40,6 +42,9 @@ struct ChangedIndex {
 // The node with the newest copy of the shard of that index; no value if none has one.
 std::optional<size_t> NewestCopy(const std::vector<RetainedContents>& nodes,
                                  const opensearch::ShardOfIndex& shard, const std::string& uuid);
+
+// Forgets the copies that the node with the newest cluster state does not list as in sync.
+void DropOutdatedCopies(size_t newest, std::vector<RetainedContents>* nodes);
 
 // By name; an index without changes is left out. Of equal copies, it takes that of the later node.
 std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& backup,

@@ -37,39 +37,38 @@ constexpr const char* kPutBack[] = {"index.hidden", "index.default_pipeline",
 struct Obstacle {
   const char* setting;
   const char* value;  // nullptr: any
-  const char* why;
+  const char *why, *advice;
 };
 
 constexpr Obstacle kObstacles[] = {
-    {"index.blocks.read_only", "true",
-     "it is read-only, including its metadata. Temporarily block only writes: PUT "
-     "/INDEX/_block/write, then set index.blocks.read_only to null; set it again afterwards"},
+    {"index.blocks.read_only", "true", "it is read-only, including its metadata",
+     "Temporarily block only writes: PUT /INDEX/_block/write, then set index.blocks.read_only to "
+     "null; set it again afterwards"},
     {"index.blocks.read_only_allow_delete", "true",
-     "its disks are too full, and the copy needs as much space again: free disk space first"},
-    {"index.blocks.read", "true",
-     "it has a read block. Set index.blocks.read to null, and restore it afterwards"},
-    {"index.blocks.metadata", "true",
-     "it has a metadata block. Set index.blocks.metadata to null, and restore it afterwards"},
-    {"index.blocks.search_only", "true",
-     "it is search-only. Disable search-only mode with _scale first"},
-    {"index.store.type", "remote_snapshot",
-     "it is a searchable snapshot. Restore that snapshot as an ordinary index of another name, and "
-     "reindex that one"},
+     "its disks are too full, and the copy needs as much space again", "Free disk space first"},
+    {"index.blocks.read", "true", "it has a read block",
+     "Set index.blocks.read to null, and restore it afterwards"},
+    {"index.blocks.metadata", "true", "it has a metadata block",
+     "Set index.blocks.metadata to null, and restore it afterwards"},
+    {"index.blocks.search_only", "true", "it is search-only",
+     "Disable search-only mode with _scale first"},
+    {"index.store.type", "remote_snapshot", "it is a searchable snapshot",
+     "Restore that snapshot as an ordinary index of another name, and reindex that one"},
     {"index.plugins.replication.follower.leader_index", nullptr,
-     "it is a follower index, which only replication can write to. Reindex the leader index, then "
-     "restart replication"},
+     "it is a follower index, which only replication can write to",
+     "Reindex the leader index, then restart replication"},
     {"index.append_only.enabled", "true",
-     "it is append-only and rejects documents with existing IDs. Load a new index from the "
-     "original data source"},
+     "it is append-only and rejects documents with existing IDs",
+     "Load a new index from the original data source"},
     {"index.derived_source.enabled", "true",
-     "it uses derived source, so the original documents are not stored. Load a new index from the "
-     "original data source"},
+     "it uses derived source, so the original documents are not stored",
+     "Load a new index from the original data source"},
     {"index.plugins.rollup_index", "true",
-     "it is a rollup index, whose documents cannot be read individually. Run a rollup job into a "
-     "new index"},
+     "it is a rollup index, whose documents cannot be read individually",
+     "Run a rollup job into a new index"},
     {"index.opendistro.rollup_index", "true",
-     "it is a rollup index, whose documents cannot be read individually. Run a rollup job into a "
-     "new index"}};
+     "it is a rollup index, whose documents cannot be read individually",
+     "Run a rollup job into a new index"}};
 
 constexpr char kFillAnew[] =
     "Load a new index from the original data source, and keep this one until that is complete";
@@ -84,26 +83,24 @@ std::string Below(const std::string& field, const std::string& name) {
   return field.empty() ? name : field + "." + name;
 }
 
-std::string KeptOut(const std::string& of, const std::string& key, const std::string& names) {
-  return of + " excludes fields from _source (" + key + ": " + names +
-         "): they can be searched, but not copied. " + kFillAnew;
-}
-
 // `mapping` is of the index, or of a field of it whose name is `field`.
-void LookAtMapping(const json& mapping, const std::string& field, std::vector<std::string>* why) {
+void LookAtMapping(const json& mapping, const std::string& field, std::vector<CopyObstacle>* why) {
   const json& source = At(mapping, {"_source"});
   const std::string of = field.empty() ? "its mapping" : "the mapping of its field " + field;
   const json& enabled = At(source, {"enabled"});
   if (!enabled.is_null() && !Truth(enabled)) {
-    why->push_back(of + " disables _source (enabled: false), which reindexing requires. " +
-                   kFillAnew);
+    why->push_back({of + " disables _source (enabled: false)", kFillAnew});
   }
   for (const char* key : {"excludes", "includes"}) {
     const std::string names = Joined(Texts(At(source, {key})), ", ");
-    if (!names.empty()) why->push_back(KeptOut(of, key, names));
+    if (names.empty()) continue;
+    why->push_back({Joined({of, " excludes fields from _source (", key, ": ", names,
+                            "): they can be searched, but not copied"},
+                           ""),
+                    kFillAnew});
   }
   if (Text(At(mapping, {"type"})) == "semantic") {
-    why->push_back(of + " is semantic: a model would regenerate its contents. " + kFillAnew);
+    why->push_back({of + " is semantic: a model would regenerate its contents", kFillAnew});
   }
   for (const auto& [name, child] : At(mapping, {"properties"}).items()) {
     LookAtMapping(child, Below(field, name), why);
@@ -129,6 +126,27 @@ std::string ValueIn(const Flat& settings, const std::string& name) {
 
 }  // namespace
 
+std::vector<CopyObstacle> FindCopyObstacles(const std::string& index, const json& metadata) {
+  std::vector<CopyObstacle> found;
+  const Flat settings = SettingsOf(metadata);
+  for (const Obstacle& obstacle : kObstacles) {
+    const auto set = settings.find(obstacle.setting);
+    if (set == settings.end() || (obstacle.value != nullptr && set->second != obstacle.value))
+      continue;
+    std::string advice = obstacle.advice;
+    if (const size_t at = advice.find("INDEX"); at != std::string::npos)
+      advice.replace(at, 5, UrlWord(index));
+    found.push_back({obstacle.why, advice + " (" + obstacle.setting + ")"});
+  }
+  if (const std::string source = ValueIn(settings, "index.ingestion_source.type");
+      !source.empty() && source != "none") {
+    found.push_back(
+        {"it pulls its documents from " + source + " and accepts no other writes", kFillAnew});
+  }
+  LookAtMapping(MappingOf(metadata), "", &found);
+  return found;
+}
+
 std::vector<std::string> WhyNotCopied(const std::string& index, const json& metadata,
                                       const json& about) {
   std::vector<std::string> why;
@@ -137,22 +155,8 @@ std::vector<std::string> WhyNotCopied(const std::string& index, const json& meta
                   ", whose indexes cannot be replaced one by one: reindex the stream into a new "
                   "one");
   }
-  const Flat settings = SettingsOf(metadata);
-  for (const Obstacle& obstacle : kObstacles) {
-    const auto found = settings.find(obstacle.setting);
-    if (found == settings.end()) continue;
-    if (obstacle.value != nullptr && found->second != obstacle.value) continue;
-    std::string text = obstacle.why;
-    if (const size_t at = text.find("INDEX"); at != std::string::npos)
-      text.replace(at, 5, UrlWord(index));
-    why.push_back(text + " (" + obstacle.setting + ")");
-  }
-  if (const std::string source = ValueIn(settings, "index.ingestion_source.type");
-      !source.empty() && source != "none") {
-    why.push_back("it pulls its documents from " + source + " and accepts no other writes. " +
-                  kFillAnew);
-  }
-  LookAtMapping(MappingOf(metadata), "", &why);
+  for (const CopyObstacle& one : FindCopyObstacles(index, metadata))
+    why.push_back(one.cause + ". " + one.advice);
   return why;
 }
 

@@ -12,8 +12,14 @@
 
 namespace drover::opensearch {
 
-// What makes an exact copy impossible, with what to do in place of it, a sentence each. `metadata`
-// is the index's in the cluster's state, `about` what GET /INDEX answers for it.
+struct CopyObstacle {
+  std::string cause, advice;  // the latter is for a reindex
+};
+
+// What makes an exact copy impossible. `metadata` is the index's in the cluster's state.
+std::vector<CopyObstacle> FindCopyObstacles(const std::string& index,
+                                            const nlohmann::json& metadata);
+// The same for a reindex, a sentence each. `about` is what GET /INDEX answers for it.
 std::vector<std::string> WhyNotCopied(const std::string& index, const nlohmann::json& metadata,
                                       const nlohmann::json& about);
 

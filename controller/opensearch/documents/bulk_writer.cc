@@ -23,11 +23,11 @@ StatusOr<std::vector<WriteResult>> SendOneBulk(RestClient& client, std::string l
   const RestRequest request{
       .method = "POST",
       .path =
-          "/_bulk?pipeline=_none&filter_path=error,items.*.status,items.*._index,items.*.result,"
-          "items.*.error.type,items.*.error.shard",
+          "/_bulk?pipeline=_none&wait_for_active_shards=1&filter_path=error,items.*.status,"
+          "items.*._index,items.*.result,items.*.error.type,items.*.error.shard",
       .body = std::move(lines),
       .timeout = kBulkTimeout};
-  const StatusOr<RestAnswer> sent = client.Call(request);
+  const StatusOr<RestAnswer> sent = client.CallOnce(request, {});
   if (sent.ok() && sent->status == kTooLarge)
     return std::vector(count, WriteResult{.status = kTooLarge, .error = "413 (request too large)"});
   const StatusOr<nlohmann::json> answer = sent.ok() ? SuccessJson(request, *sent) : sent.status();
@@ -61,15 +61,18 @@ StatusOr<std::vector<WriteResult>> WriteInBulk(RestClient& client,
   std::iota(open.begin(), open.end(), 0);
   size_t most_bytes = kBulkBytes;
   for (Millis delay{}; !open.empty();) {
-    if (delay > kLongestBackoff) {
-      if (actions[open[0]].size() <= kBulkBytes)
-        return Unavailable("the cluster has taken no writes for two minutes");
+    if (delay > kLongestBackoff && actions[open[0]].size() > kBulkBytes) {
       // It was sent alone, and may be too large for the heap.
       open.pop_front();
       delay = Millis(0);
       continue;
     }
-    DROVER_RETURN_IF_ERROR(before(delay));
+    delay = std::min(delay, kLongestBackoff);
+    if (const Status waited = before(delay); !waited.ok()) {
+      const std::string& error = results[open[0]].error;
+      return MakeStatus(waited.code(),
+                        Message(waited) + (error.empty() ? "" : ": writes get " + error));
+    }
     std::vector<size_t> batch;
     std::string lines;
     for (; !open.empty() && (batch.empty() || lines.size() + actions[open[0]].size() <= most_bytes);

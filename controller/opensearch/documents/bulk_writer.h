@@ -28,8 +28,8 @@ std::string BulkAction(const char* type, const nlohmann::json& target, const std
 using BeforeBulk = std::function<Status(Millis delay)>;
 
 // A result for each action, which must be safe to repeat. No default pipeline runs. What gets a 429
-// or no answer is sent again, later each time; UNAVAILABLE after two minutes of that,
-// except for a very large document, which then counts as rejected.
+// or no answer is sent again, later each time, until `before` fails. A very large document counts
+// as rejected after two minutes of that.
 StatusOr<std::vector<WriteResult>> WriteInBulk(RestClient& client,
                                                const std::vector<std::string>& actions,
                                                const BeforeBulk& before);

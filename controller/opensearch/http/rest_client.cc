@@ -146,7 +146,16 @@ RestClient::Judgement RestClient::CheckIdentity(const ConnectionSettings& settin
 
 StatusOr<RestAnswer> RestClient::Call(const RestRequest& request,
                                       const std::vector<std::string>& avoid_nodes) {
-  return CallSome(request, avoid_nodes, endpoints_.size());
+  for (Millis delay{250};; delay = std::min(2 * delay, Millis(4'000))) {
+    StatusOr<RestAnswer> answer = CallSome(request, avoid_nodes, endpoints_.size());
+    const bool is_busy =
+        answer.ok() ? answer->status == 429 || answer->status == 503
+                    : request.repeatable && answer.status().code() == StatusCode::kUnavailable;
+    if (!is_busy || !wait_) return answer;
+    if (const Status waited = wait_(delay); !waited.ok())
+      return Unavailable(Message(waited) + ": " +
+                         Message(answer.ok() ? FailureStatus(request, *answer) : answer.status()));
+  }
 }
 
 StatusOr<RestAnswer> RestClient::CallOnce(const RestRequest& request,

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_OPENSEARCH_HTTP_REST_CLIENT_H_
 #define DROVER_CONTROLLER_OPENSEARCH_HTTP_REST_CLIENT_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -63,6 +64,10 @@ class RestClient {
 
   // See ClusterApi::Bind. Only the first call has an effect.
   void Bind(const rollout::ClusterIdentity& identity);
+
+  // From now on, Call repeats a request that gets 429 or 503, or that is repeatable and gets no
+  // answer, for as long as `wait` succeeds. That sleeps, longer each time. Not thread safe.
+  void RepeatWhileBusy(std::function<Status(Millis delay)> wait) { wait_ = std::move(wait); }
 
   // Asks one endpoint after the other until one answers.
   StatusOr<RestAnswer> Call(const RestRequest& request,
@@ -128,6 +133,7 @@ class RestClient {
   const std::shared_ptr<Transport> transport_;
   EndpointPool endpoints_;
   EndpointConnections connections_;
+  std::function<Status(Millis)> wait_;
   std::mutex mutex_;
   std::optional<rollout::ClusterIdentity> identity_;  // guarded by mutex_
 };

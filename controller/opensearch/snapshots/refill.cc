@@ -190,7 +190,9 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
   // A restore of the security index does not replace the users that the new cluster began with.
   DROVER_RETURN_IF_ERROR(note("the security configuration", api.ReloadSecurity()));
   if (!snapshot.empty()) {
-    const auto ism = RestoreIsmPolicies(api, repository, snapshot, present);
+    const auto ism = order.without_policies
+                         ? std::vector<std::string>()
+                         : RestoreIsmPolicies(api, repository, snapshot, present);
     if (ism.status().code() == StatusCode::kUnavailable) return ism.status();
     if (ism.ok()) sentences.insert(sentences.end(), ism->begin(), ism->end());
     if (!ism.ok()) sentences.push_back(DescribeUnmanaged(Message(ism.status())));

@@ -17,12 +17,12 @@
 #include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/repair/repair_steps.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/late_count.h"
-#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/unmoved_data.h"
+#include "controller/rollout/writes/closed_start.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -77,7 +77,7 @@ bool ShowsDataToReplace(const Engine& e, const World& world) {
 // Clients may have written while the rollback waited: then the plan's promise does not hold.
 RuleVerdict LosesNoMoreThanPlanned(const StopGate& gate) {
   const Engine& e = gate.e;
-  if (!ShowsDataToReplace(e, gate.world) || e.plan().undo->keeps_writes) return verdict::Pass{};
+  if (!ShowsDataToReplace(e, gate.world) || e.plan().undo->KeepsWrites()) return verdict::Pass{};
   if (e.plan().Reverts() && gate.world.cluster_error.empty()) {
     const CheckResult loss = CheckRevertLoss(e.plan(), gate.world);
     if (loss.verdict == Verdict::kBlock) return verdict::Pause{loss.evidence + "; " + loss.remedy};
@@ -306,7 +306,7 @@ void NoteOperationsBeforeStop(Engine& e, const World& world) {
 // backups. After a restore from the snapshot, the same difference gives the snapshot's operations.
 void NoteOperations(Engine& e, const World& world) {
   const bool has_restored = e.plan().undo &&
-                            (e.plan().undo->tier == 3 || e.r().writes.closing != Closing::kNone) &&
+                            (e.plan().undo->tier == 3 || e.r().writes.HasClosedStart()) &&
                             !e.r().backups.operations();
   if (!e.r().backups.CountClosed() && !has_restored) return;
   for (int i = 0; i < e.members(); ++i) {

@@ -14,8 +14,8 @@
 #include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/repair/restored_backup.h"
 #include "controller/rollout/returning/saving.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/unmoved_data.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -122,7 +122,7 @@ void OrderUp(Engine& e, int i) {
   const bool shares = SharesRepositories(e.r());
   const bool closed = shares || StartsClosed(e.r());
   const bool without_jobs =
-      shares && e.plan().request.restored->inventory.documents.contains(kIsmIndex);
+      shares ? e.plan().request.restored->inventory.documents.contains(kIsmIndex) : closed;
   m.closed = m.closed || closed;
   // What it makes anew must not have been started by somebody else since the gate.
   e.Order(i, "up",

@@ -13,7 +13,7 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/repair/restored_backup.h"
-#include "controller/rollout/rollback/planned_copy.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -222,7 +222,8 @@ void SummarizeDocuments(Engine& e, const std::map<std::string, uint64_t>& counts
 std::string ExplainFewerDocuments(const Engine& e, const std::string& index,
                                   const Inventory& before, const World& world) {
   const auto now = world.contents.marks.indexes.find(index);
-  const bool is_counted = !e.plan().undo && now != world.contents.marks.indexes.end() &&
+  const bool is_counted = (!e.plan().undo || e.plan().Reverts()) &&
+                          now != world.contents.marks.indexes.end() &&
                           before.marks.indexes.contains(index);
   const uint64_t operations = is_counted ? OperationsOn(index, now->second, before.marks) : 0;
   if (operations == 0) return "check whether clients deleted them";
@@ -328,8 +329,10 @@ bool RestoresMetadata(Engine& e) {
   const Inventory expected = ExpectedInventory(e.r());
   RestoreMetadata order{expected.repositories, {}};
   std::erase_if(order.repositories, LacksSecret);
-  // A restore opens every index.
-  if (e.plan().undo->tier == 3) order.closed_indices = ClosedIndices(expected);
+  // A restore opens every index. The copy closes them, and attaches their policies.
+  order.without_policies = e.plan().undo->tier == 3 && e.r().writes.AwaitsClosedCopy();
+  if (e.plan().undo->tier == 3 && !order.without_policies)
+    order.closed_indices = ClosedIndices(expected);
   // The action also reloads the security configuration, and attaches or removes ISM policies.
   const bool does_more = e.plan().spec.HasCredentials() || e.plan().undo->tier == 3 ||
                          !e.plan().undo->present_indexes.empty();

@@ -5,8 +5,8 @@
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/snapshots/write_hold.h"
 #include "controller/rollout/planning/versions/old_indexes.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/lost_writes.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {

@@ -31,12 +31,12 @@
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/left_to_owner.h"
 #include "controller/rollout/rollback/missing_backups.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undone.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -66,7 +66,7 @@ void AddMissing(Engine& e, const World& world) {
     const auto& indices = world.cluster.indices;
     const bool there = std::any_of(indices.begin(), indices.end(),
                                    [&name](const IndexView& index) { return index.name == name; });
-    if (there || std::ranges::count(e.r().writes.copy.finished, name) > 0) continue;
+    if (there || std::ranges::count(e.r().writes.copy().finished, name) > 0) continue;
     e.r().outcome.push_back("index " + name +
                             " of the snapshot is not in the new cluster: drover " +
                             "snapshot restore " + e.plan().spec.name + " " + e.plan().snapshot +
@@ -198,7 +198,7 @@ void AddRestoredState(Engine& e, const ClusterObservation& cluster) {
     return index.name == ".plugins-ml-connector" || index.name == ".plugins-ml-model";
   };
   if (plan.undo && plan.undo->tier == 3 && !plan.Reverts() &&
-      (e.r().writes.closing == Closing::kNone || !PlansClosedStart(plan)) &&
+      (!e.r().writes.HasClosedStart() || !PlansClosedStart(plan)) &&
       std::ranges::any_of(cluster.indices, has_credentials)) {
     e.r().outcome.push_back(
         "ML Commons cannot decrypt the credentials of its connectors until the nodes have "
@@ -321,7 +321,7 @@ void ReportComparison(Engine& e, const World& world) {
 
 void AdvanceFinishing(Engine& e) {
   if (PauseIfDoneNodeFailed(e) == Flow::kWait) return;
-  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e) || AdvanceOpenCopy(e) == Flow::kWait ||
+  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e) || AdvanceMerge(e) == Flow::kWait ||
       AwaitHealthyEnd(e) == Flow::kWait)
     return;
   e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});

@@ -10,9 +10,9 @@
 #include "controller/rollout/phases/closing.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/stack.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rolling/skipping.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {

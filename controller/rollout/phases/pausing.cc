@@ -5,6 +5,7 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/phases/cleanup.h"
+#include "controller/rollout/writes/automatic_revert.h"
 
 namespace drover::rollout {
 namespace {
@@ -27,6 +28,7 @@ std::string Owed(const Rollout& rollout) {
 }  // namespace
 
 void Pause(Engine& e, const std::string& reason, PauseCause cause) {
+  if (cause == PauseCause::kFailure && BeginsRevert(e, reason)) return;
   e.r().holds.push_back({.cause = cause, .reason = reason});
   BeginRestore(e, Phase::kPaused, DescribeHolds(e.r()));
 }

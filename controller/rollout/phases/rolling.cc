@@ -20,9 +20,9 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/repair/restored_backup.h"
 #include "controller/rollout/returning/return_to_service.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rolling/new_shards.h"
 #include "controller/rollout/trial/trial_starts.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -203,7 +203,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     look.with_hosts = GateNeedsHosts(e, batch);
     AskForRecheck(e, &look);
     // A rollback finds the writes since the backup in this.
-    if (e.plan().undo && (e.plan().undo->tier == 3 || e.plan().undo->keeps_writes) &&
+    if (e.plan().undo && (e.plan().undo->tier == 3 || e.plan().undo->KeepsWrites()) &&
         RenewsInventory(e))
       look.with_inventory = true;
     e.Do(kOwnSlot, "gate", look);
@@ -353,6 +353,8 @@ void OnRollingCallEnded(Engine& e, const Action& action, const std::string& erro
     return;
   }
   const auto* put = std::get_if<PutSettings>(&action);
+  if (put != nullptr && AllAt(e, batch, MemberStep::kThaw) && e.r().writes.KeepsNodesClosed())
+    return OnSettingsPutBeforeCopy(e, error);
   const bool fresh = std::holds_alternative<RegisterRepository>(action) ||
                      std::holds_alternative<RestoreSnapshot>(action);
   if (!fresh && (put == nullptr || ByKind(put->persistent).persistent.empty())) return;

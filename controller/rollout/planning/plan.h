@@ -125,6 +125,7 @@ struct PlannedMember {
   bool had_no_data = false;
   std::string data_version = {};
   std::vector<std::string> repo_paths = {};  // its path.repo
+  bool was_down = false;                     // in a rollback: the cluster answered without it
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -228,6 +229,7 @@ struct PlanRequest {
   Millis min_release_age{};     // of what a range chooses
   bool discard_writes = false;  // of a rollback or a revert
   std::string campaign = {};    // the ID of the one that asks
+  bool accept_loss = false;     // of a rollback
 
   bool Waives(const std::string& check) const;
   // The same containers start again, so no edit of their files takes effect.
@@ -353,6 +355,7 @@ struct Plan {
     return member.to_version.empty() ? Target() : member.to_version;
   }
   bool Reverts() const { return undo && !undo->reverts.empty(); }
+  bool RevertsAutomatically() const { return undo && undo->failed; }
 };
 
 // The request for the first hop of its way, by the versions that the cluster runs now; as it is

@@ -9,8 +9,26 @@
 #include <vector>
 
 #include "controller/rollout/planning/inventory.h"
+#include "controller/rollout/planning/unkept_writes.h"
 
 namespace drover::rollout {
+
+// What a rollback does about the writes since the backup. The numbers are stored.
+enum class WritesGoal {  // NOLINT(performance-enum-size)
+  kLose,
+  kKeepIfAny,  // no node has run since its backup, so it copies only if one does before the stop
+  kKeepMost,   // it opens the cluster with what it could copy
+  kKeepAll     // it is reverted if it fails
+};
+
+// Why Drover reverts a rollback by itself.
+struct FailedRollback {
+  std::string reason;
+  std::vector<Loss> losses = {};
+  std::string command = {};  // that goes back nevertheless
+  std::optional<Time> down_since = std::nullopt;
+  bool operator==(const FailedRollback&) const = default;
+};
 
 // Of a rollback: what it goes back from, and what that costs.
 struct Undo {
@@ -46,13 +64,16 @@ struct Undo {
   // revert returns, and how many documents that data has beyond the snapshot's.
   std::string first_attempt = {};
   uint64_t documents_of_first_attempt = 0;
-  bool keeps_writes = false;  // it copies the writes since the backup
-  bool has_writes = false;    // then: there were some when the plan was made, or may have been
+  WritesGoal goal = WritesGoal::kLose;
   bool attempt_has_served = false;  // clients may have written since an earlier attempt
   // If the backup has ISM's index: those that the cluster had when the plan was made.
   std::vector<std::string> present_indexes = {};
-  std::map<std::string, std::string> transient = {};  // as in Takeover
+  std::map<std::string, std::string> transient = {};    // as in Takeover
+  std::optional<FailedRollback> failed = std::nullopt;  // of an automatic revert
   bool operator==(const Undo&) const = default;
+
+  bool KeepsWrites() const { return goal != WritesGoal::kLose; }
+  bool CopiesWrites() const { return goal >= WritesGoal::kKeepMost; }
 };
 
 }  // namespace drover::rollout

@@ -8,11 +8,11 @@
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/planned_members.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/current_nodes.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_refusal.h"
 #include "controller/rollout/step.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -29,7 +29,7 @@ StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string
   if (!LacksSnapshotData(*last)) {
     if (last->plan->undo->tier != 3 || last->phase != Phase::kPaused) return wanted;
     // No client has written to closed nodes, and only a new plan reaches one that it has skipped.
-    const bool is_unused = IsClosed(*last) && !last->writes.was_opened;
+    const bool is_unused = IsClosed(*last) && !last->writes.was_opened();
     if (wanted == 0 && (is_unused || std::ranges::any_of(last->members, &MemberState::skipped)))
       return 3;
     return FailedPrecondition("rollback " + attempt +
@@ -86,7 +86,7 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
     // The nodes were started on the data of a rollback that was closed.
     if (const Rollout* last = history.LatestRollback();
         last != nullptr && last->plan->undo->rollout == id && HasEnded(last->phase) &&
-        last->writes.state == WritesState::kWaiting) {
+        last->writes.AreUnkept()) {
       return FailedPrecondition(
           "rollback " + last->id.str() +
           " has restored the backup, but not the writes since. To merge them: " +

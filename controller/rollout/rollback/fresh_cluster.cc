@@ -121,7 +121,7 @@ bool LacksSnapshotData(const Rollout& rollout) {
 std::string DescribeSavedWritesLeft(const Rollout& rollout, const ClusterObservation* cluster) {
   const Plan& plan = *rollout.plan;
   if (!plan.undo || plan.undo->tier != 3 || !rollout.refill.repository_registered ||
-      rollout.writes.closing != Closing::kNone)
+      rollout.writes.HasClosedStart())
     return "";
   const std::string index = SavedWritesIndex(plan.snapshot);
   if (cluster != nullptr && std::ranges::count(cluster->indices, index, &IndexView::name) == 0)

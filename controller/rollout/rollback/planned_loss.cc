@@ -9,11 +9,11 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/rollback/closed_start.h"
-#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
+#include "controller/rollout/writes/closed_start.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -79,7 +79,7 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   const bool is_same_cluster = undo.start_uuid == plan->ClusterUuid();
   const Inventory now = TakeInventory(plan->spec, world);
   if (is_same_cluster) TakeRepositories(now, &undo.expected);
-  if (undo.tier == 3 && !undo.keeps_writes) {
+  if (undo.tier == 3 && !undo.KeepsWrites()) {
     undo.loss += answers ? UnnamedLoss(undo.expected, now, is_same_cluster)
                          : "; the lost documents could not be counted";
   }
@@ -104,14 +104,14 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   const bool has_ism =
       plan->documents.contains(kIsmIndex) ||
       (world.way_back && std::ranges::count(world.way_back->indices, std::string(kIsmIndex)) > 0);
-  if (undo.tier == 3 && has_ism && !undo.keeps_writes) {
+  if (undo.tier == 3 && has_ism && !undo.KeepsWrites()) {
     undo.loss +=
         "; each index returns to the ISM policy and state that it had in the snapshot, and repeats "
         "the actions of that state";
   }
   if (!answers) return;
   // After a volume backup, the copy of the writes repeats the deletions.
-  if (has_ism && !plan->Reverts() && (undo.tier == 3 || (undo.tier == 2 && !undo.keeps_writes))) {
+  if (has_ism && !plan->Reverts() && (undo.tier == 3 || (undo.tier == 2 && !undo.KeepsWrites()))) {
     for (const IndexView& index : world.cluster.indices) undo.present_indexes.push_back(index.name);
   }
   ExpectIndexesAtStop(world.cluster, now, &undo);
@@ -126,7 +126,7 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   }
   for (const RecordedSetting& ours : undone.cleanup.settings())
     std::erase(newer, SettingObject(ours.name));
-  if (undo.keeps_writes) {
+  if (undo.KeepsWrites()) {
     std::erase_if(newer, [&now](const std::string& one) {
       return !now.sections.at(kSettingSection).objects.contains(one);
     });
@@ -147,12 +147,16 @@ void AddFirstAttempt(const std::vector<Rollout>& newest, const World& world, Pla
   const StatusOr<const Rollout*> first = FindRollbackToRevert(last->id, newest);
   if (!first.ok() || !(*first)->plan->StopsAll()) return;
   undo.first_attempt = (*first)->id.str();
-  if (undo.keeps_writes) {
+  if (undo.KeepsWrites()) {
     const Undo& before = *(*first)->plan->undo;
-    undo.has_writes = (*first)->writes.state == WritesState::kWaiting || before.has_writes ||
-                      (!before.keeps_writes && before.lossy) || WasCopiedTo(**first);
     // Clients that can reach it may still write after this plan.
     undo.attempt_has_served = last->plan->undo->attempt_has_served || MayHaveServed(*last, world);
+    if ((*first)->writes.AreUnkept() || before.CopiesWrites() ||
+        (!before.KeepsWrites() && before.lossy) || WasCopiedTo(**first))
+      undo.goal = WritesGoal::kKeepMost;
+    // Closed nodes do not answer, but the newer version can still serve again.
+    if (last->plan->undo->goal == WritesGoal::kKeepAll && !undo.attempt_has_served)
+      undo.goal = WritesGoal::kKeepAll;
     if (undo.attempt_has_served)
       undo.loss +=
           "; loses what was written since rollback " + undo.first_attempt + " replaced the data";

@@ -8,12 +8,12 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/versions/releases.h"
-#include "controller/rollout/rollback/closed_start.h"
-#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/writes/closed_start.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -85,13 +85,15 @@ Undo ReversedUndo(const Rollout& rollback) {
   undo.loss =
       undo.lossy ? "loses what was written since the rollback replaced the data" : "no loss";
   // The rollback has left the data as the backups or the snapshot had it.
-  const bool is_filled = before.tier == 3 || rollback.writes.closing != Closing::kNone;
+  const bool is_filled = before.tier == 3 || rollback.writes.HasClosedStart();
   undo.operations = is_filled && rollback.phase == Phase::kRolledBack
                         ? rollback.backups.operations()
                         : before.operations;
   undo.settings = rollback.cleanup.SettingsToRestore();
   undo.settings.insert(before.settings.begin(), before.settings.end());
-  undo.transient = rollback.cleanup.LostTransient();
+  // Those of a closed cluster cannot be read again.
+  undo.transient =
+      IsClosed(rollback) ? rollback.cleanup.transient() : rollback.cleanup.LostTransient();
   undo.policies = rollback.cleanup.policies();
   for (const VotingExclusion& one : rollback.cleanup.exclusions())
     undo.exclusions.push_back(one.node);
@@ -182,7 +184,7 @@ Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgra
   plan.request.tier = plan.undo->tier;
   plan.request.target_notes.clear();
   plan.request.takeover.reset();
-  plan.request.discard_writes = false;
+  plan.request.discard_writes = plan.request.accept_loss = false;
   std::swap(plan.from_version, plan.request.to_version);
   plan.fingerprint["cluster uuid"] = UuidAtStart(*rollback.plan);
   plan.members.clear();

@@ -22,7 +22,7 @@ bool IsRevertible(const Rollout& rollout);
 
 // Whether it is a rollback that loses writes, and knows where they begin.
 inline bool CanKeepWrites(const Plan& plan) {
-  return plan.undo && plan.undo->lossy && !plan.undo->keeps_writes && !plan.Reverts() &&
+  return plan.undo && plan.undo->lossy && !plan.undo->KeepsWrites() && !plan.Reverts() &&
          plan.undo->expected.marks.is_read;
 }
 

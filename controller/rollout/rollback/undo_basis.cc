@@ -72,7 +72,10 @@ std::map<std::string, std::string> BasisOf(const Rollout& undone,
   for (const Rollout& rollback : rollbacks) {
     if (!rollback.plan->undo || rollback.plan->undo->rollout != undone.id.str()) continue;
     const std::string changed = Changed(rollback);
-    if (!changed.empty()) basis["rollback " + rollback.id.str()] = "has changed " + changed;
+    if (changed.empty()) continue;
+    const bool is_closed = rollback.writes.KeepsNodesClosed() && !rollback.writes.was_opened();
+    basis["rollback " + rollback.id.str()] =
+        "has changed " + changed + (is_closed ? ", closed to clients" : "");
   }
   const UpgradeHistory history(rollbacks);
   for (const Rollout* later : history.ChangesAfter(undone.id.str())) {

@@ -17,13 +17,13 @@
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/snapshots/restore_obstacles.h"
 #include "controller/rollout/rollback/left_to_owner.h"
-#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_validation.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -152,7 +152,7 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
   if (!world.way_back) {
     const std::string& why =
         world.way_back_error.empty() ? world.cluster_error : world.way_back_error;
-    return Warn((plan.undo->keeps_writes ? "" : plan.undo->loss + "; and ") + "whether " + what +
+    return Warn((plan.undo->KeepsWrites() ? "" : plan.undo->loss + "; and ") + "whether " + what +
                     " is still in " + where + " could not be asked" +
                     (why.empty() ? "" : ": " + why),
                 "make sure that it is there: without it the fresh cluster stays empty");
@@ -165,7 +165,7 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
                      ": that is not a usable backup",
                  remedy);
   }
-  if (plan.undo->keeps_writes) return Pass(what + " is in " + where);
+  if (plan.undo->KeepsWrites()) return Pass(what + " is in " + where);
   return Warn(plan.undo->loss, "continue only if you accept this loss");
 }
 
@@ -194,7 +194,7 @@ Finding WayHolds(const Plan& plan, const World& world) {
                      : "see the plan of a rollback from the snapshot: " +
                            printed::RollbackOf(undo.rollout) + " --tier 3 --plan");
   }
-  if (undo.keeps_writes) return Pass("each host has its volume backup");
+  if (undo.KeepsWrites()) return Pass("each host has its volume backup");
   if (const std::string why = WhyNotLossless(plan, {}, world); !why.empty()) {
     return Block(why,
                  "create a new plan, which shows the loss: " + printed::RollbackOf(undo.rollout));

@@ -20,14 +20,14 @@
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/planning/wanted_image.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/current_nodes.h"
-#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/planned_loss.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_refusal.h"
 #include "controller/rollout/rollback/undo_validation.h"
+#include "controller/rollout/writes/closed_start.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -145,6 +145,7 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   NoteData(service, NodeOf(was, world.cluster.nodes), &member);
   // An earlier rollback may have given it another one, and a revert returns to the present one.
   const NodeView* node = NodeOf(was, world.cluster.nodes);
+  member.was_down = node == nullptr && world.cluster_error.empty();
   if (node != nullptr && was.node_id.empty()) member.roles = node->roles;
   if (node != nullptr && change == VolumeChange::kSetAside &&
       node->version != undone.from_version) {
@@ -267,7 +268,7 @@ void Expect(const Rollout& undone, const History& history, Plan* plan) {
   plan->expected = member * plan->batches;
   // A copy comes back as fast as it was made, and closed nodes start twice.
   if (plan->request.tier == 2 || PlansClosedStart(*plan)) plan->expected += member;
-  if (plan->undo->has_writes) plan->expected += member;  // the temporary node's start
+  if (plan->undo->CopiesWrites()) plan->expected += member;  // the temporary node's start
   if (plan->request.tier == 3 && undone.snapshot.started_at && undone.snapshot.ended_at) {
     plan->expected += 2 * (*undone.snapshot.ended_at - *undone.snapshot.started_at);
   }
@@ -384,8 +385,8 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   undo.tier = request.tier;
   undo.loss = way.loss;
   undo.lossy = way.lossy;
-  undo.keeps_writes = request.tier > 1 && !request.discard_writes;
-  if (undo.keeps_writes) undo.loss.clear();
+  if (request.tier > 1 && !request.discard_writes) undo.goal = WritesGoal::kKeepIfAny;
+  if (undo.KeepsWrites()) undo.loss.clear();
   undo.start_uuid = UuidIfRunBy(undone.plan->members, world);
   AddDebts(undone, &undo);
   if (request.tier == 2) {
@@ -411,22 +412,16 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
     AddInventory(undone, world, &plan);
     AddFirstAttempt(newest, world, &plan);
   }
-  if (plan.undo->keeps_writes && plan.undo->first_attempt.empty() &&
+  if (plan.undo->KeepsWrites() && plan.undo->first_attempt.empty() &&
       std::ranges::all_of(plan.members, &PlannedMember::had_no_data)) {
-    plan.undo->keeps_writes = false;
+    plan.undo->goal = WritesGoal::kLose;
     plan.undo->loss = way.loss + plan.undo->loss;
   }
-  if (plan.undo->keeps_writes) {
-    // After an attempt, the cluster says nothing about the data that it has replaced.
-    // The marks can be newer than an outdated backup.
-    if (plan.undo->first_attempt.empty())
-      plan.undo->has_writes =
-          (request.tier == 2 && undone.backups.outdated()) || MayHaveWrites(plan, {}, world);
-    DescribeKeptWrites(world, &plan);
-  }
+  if (plan.undo->KeepsWrites())
+    PlanCopy(world, request.tier == 2 && undone.backups.outdated(), &plan);
   plan.checks = RunUndoChecks(plan, world);
   Expect(undone, history, &plan);
-  if (plan.undo->has_writes) plan.expected += ExpectedCopyTime(plan, world);
+  if (plan.undo->CopiesWrites()) plan.expected += ExpectedCopyTime(plan, world);
   return plan;
 }
 

@@ -8,10 +8,10 @@
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/phases/comparing.h"
-#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -21,16 +21,15 @@ void AddKeptWrites(Engine& e, const std::string& what) {
   RetainedWrites& writes = e.r().writes;
   e.r().outcome.push_back(Routine(e, what));
   if (e.plan().undo->attempt_has_served) {
-    writes.state = WritesState::kWaiting;
-    writes.copy.problems.push_back(
-        "what clients wrote between the attempts at the rollback is only in the leftover " +
-        RetainedName(e.r().id));
+    CopyResult copy = writes.copy();
+    copy.losses.push_back(LossBetweenAttempts(e.r().id));
+    writes.CopyEnded(std::move(copy));
   }
-  if (writes.state == WritesState::kKept && WasCopiedTo(e.r()))
+  if (writes.state() == WritesState::kKept && WasCopiedTo(e.r()))
     e.r().outcome.push_back(DescribeCopy(writes));
-  if (!writes.copy.of_plugins.empty()) {
+  if (!writes.copy().of_plugins.empty()) {
     e.r().outcome.push_back("as in the backup, because they belong to their version: " +
-                            Join(writes.copy.of_plugins, 20));
+                            Join(writes.copy().of_plugins, 20));
   }
 }
 
@@ -39,8 +38,8 @@ void AddLoss(Engine& e, const World& world, const std::string& what) {
   e.r().outcome.push_back(Routine(e, what + ", " + undo.loss));
   if (e.plan().Reverts()) AddSharedFilesOfRevert(e);
   if (CanKeepWrites(e.plan()))
-    e.r().writes.state =
-        e.plan().request.discard_writes ? WritesState::kGivenUp : WritesState::kWaiting;
+    e.r().writes.Settle(
+        e.plan().request.discard_writes ? WritesState::kGivenUp : WritesState::kMissing, {});
   if (const uint64_t lost = e.r().backups.operations_lost().value_or(0); lost > 0) {
     e.r().outcome.push_back("operations that were not restored, as counted at the stop: " +
                             std::to_string(lost));
@@ -71,9 +70,8 @@ void AddUndone(Engine& e, const World& world) {
   const std::string what =
       e.plan().Reverts() ? "reverted rollback " + undo.reverts
                          : "rollback of " + undo.rollout + " " + drover::RollbackMethod(undo.tier);
-  if (e.plan().StopsAll() && !e.plan().Reverts() && !e.r().writes.restored.is_read)
-    e.r().writes.restored = world.contents.marks;
-  undo.keeps_writes ? AddKeptWrites(e, what) : AddLoss(e, world, what);
+  if (e.plan().StopsAll() && !e.plan().Reverts()) e.r().writes.RollbackEnded(world.contents.marks);
+  undo.KeepsWrites() ? AddKeptWrites(e, what) : AddLoss(e, world, what);
   if (std::string saved = DescribeSavedWritesLeft(e.r(), &world.cluster); !saved.empty())
     e.r().outcome.push_back(std::move(saved));
   for (int i = 0; i < e.members(); ++i) {

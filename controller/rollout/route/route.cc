@@ -9,7 +9,6 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/node/evidence.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/route/advice.h"
 #include "controller/rollout/route/descriptions.h"
@@ -17,6 +16,7 @@
 #include "controller/rollout/route/next_request.h"
 #include "controller/rollout/route/same_request.h"
 #include "controller/rollout/route/situation.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {

@@ -65,7 +65,8 @@ bool Fulfills(const Rollout& rollout, const PlanRequest& request) {
   if (request.repair || open.repair) return request.repair && open.repair && !open.restored;
   if (request.kind == Kind::kRollback || plan.undo)
     return request.kind == Kind::kRollback && plan.undo && !plan.Reverts() &&
-           !(request.discard_writes && plan.undo->keeps_writes);
+           !(request.discard_writes && plan.undo->KeepsWrites()) &&
+           !(request.accept_loss && plan.undo->goal == WritesGoal::kKeepAll);
   if (open.KeepsContainers() || open.from_files != request.from_files) return false;
   // An upgrade to another image of the running version is planned as a restart.
   if (request.kind == Kind::kUpgrade ? !open.HasTarget() : plan.ChangesVersion()) return false;

@@ -12,10 +12,10 @@
 #include "controller/rollout/planning/health/path_advice.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/windows.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/trial/access_change.h"
 #include "controller/rollout/trial/trial_verdict.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -129,8 +129,9 @@ StartCheck JudgeTrialOf(const Plan& plan, const PlannedMember& node, const Opera
     return {Verdict::kBlock,
             "clients would reach it before it has its data, because " + end.trial.not_closed,
             "stop all clients, and keep them stopped until the end of: " +
-                printed::RollbackOf(plan.undo->rollout) + " --waive " + kClosedStartCheck +
-                " --reason 'clients are stopped'"};
+                printed::RollbackOf(plan.undo->rollout) +
+                (plan.undo->CopiesWrites() ? " --accept-loss" : "") + " --waive " +
+                kClosedStartCheck + " --reason 'clients are stopped'"};
   }
   if (check.verdict != Verdict::kBlock)
     return JudgeAccessChange(plan, node, end.trial.access).value_or(check);

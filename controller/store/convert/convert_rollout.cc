@@ -111,6 +111,27 @@ struct Special<rollout::MemberState> {
 };
 
 template <>
+struct Special<rollout::Undo> {
+  using Stored = v1::Undo;
+  static void Loaded(const Stored& stored, rollout::Undo* undo) {
+    using enum rollout::WritesGoal;
+    if (!stored.keeps_writes()) return;
+    undo->goal = !undo->start_uuid.empty() ? kKeepAll
+                 : stored.has_writes()     ? kKeepMost
+                                           : kKeepIfAny;
+  }
+};
+
+template <>
+struct Special<rollout::RetainedWrites> {
+  using Stored = v1::RetainedWrites;
+  static void Loaded(const Stored& stored, rollout::RetainedWrites* writes) {
+    if (stored.state() != 0 || stored.closing() != 0 || stored.needs_open_copy())
+      MapEarlierWrites(stored, writes);
+  }
+};
+
+template <>
 struct Special<rollout::Rollout> {
   using Stored = v1::RolloutState;
   static void Saved(const rollout::Rollout&, Stored* out) { out->set_typed_holds(true); }

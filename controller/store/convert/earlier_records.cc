@@ -33,4 +33,31 @@ rollout::WaitCondition ConditionFromText(const std::string& text) {
   return {WaitKind::kOther, text};
 }
 
+void MapEarlierWrites(const v1::RetainedWrites& stored, rollout::RetainedWrites* writes) {
+  using enum rollout::WritesState;
+  constexpr int kWaiting = 1, kFilling = 1, kOpening = 3;
+  rollout::CopyResult copy = writes->copy();
+  for (const std::string& problem : stored.copy().problems()) {
+    const size_t colon = problem.find(": ");
+    const bool names_index = colon != std::string::npos && problem.find(' ') > colon;
+    const std::string index = names_index ? problem.substr(0, colon) : "";
+    copy.losses.push_back(
+        {index, problem.substr(names_index ? colon + 2 : 0), 0,
+         !stored.copy().is_final() && std::ranges::count(copy.finished, index) == 0});
+  }
+  // The indexes that it wanted to fill after the opening are not finished, so the merge does that.
+  const bool is_waiting = stored.state() == kWaiting;
+  const bool is_owed = stored.needs_open_copy() || (is_waiting && stored.closing() == kFilling);
+  if (stored.closing() != 0) writes->CloseNodes(/*copies=*/false);
+  if (stored.closing() == kOpening) {
+    const rollout::WriteMarks restored = writes->restored();
+    writes->OpenNodes(stored.is_exact() ? restored : rollout::WriteMarks());
+    writes->RollbackEnded(restored);
+  }
+  writes->Settle(is_owed      ? kOwed
+                 : is_waiting ? kMissing
+                              : static_cast<rollout::WritesState>(stored.state()),
+                 std::move(copy));
+}
+
 }  // namespace drover::store

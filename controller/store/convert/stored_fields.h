@@ -69,7 +69,8 @@ DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, 
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
               leave_failed, unattended, resolved, target_notes, lookup, rejected_elsewhere,
               earlier_releases, companion_images, repair, min_healthy_time, companions_only,
-              backup_only, restored, takeover, min_release_age, discard_writes, campaign)
+              backup_only, restored, takeover, min_release_age, discard_writes, campaign,
+              accept_loss)
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes, series,
               release)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
@@ -79,10 +80,12 @@ DROVER_STORED(rollout::IndexMarks, uuid, created, shards, is_system, revision)
 DROVER_STORED(rollout::WriteMarks, is_read, indexes)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created, sections_at_stop,
               marks, marks_at_stop)
+DROVER_STORED(rollout::Loss, object, reason, documents, can_retry)
+DROVER_STORED(rollout::FailedRollback, reason, losses, command, down_since)
 DROVER_STORED(rollout::Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations,
               copies, restore, basis, start_uuid, expected, reverts, nothing_pending, first_attempt,
-              documents_of_first_attempt, keeps_writes, has_writes, attempt_has_served,
-              present_indexes, transient)
+              documents_of_first_attempt, goal, attempt_has_served, present_indexes, transient,
+              failed)
 DROVER_STORED(rollout::HopNeed, kind, text, names)
 DROVER_STORED(rollout::Hop, from, to, needs)
 DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings,
@@ -92,7 +95,7 @@ DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, rol
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
               restores_image, added, checks_start, home, baseline, no_return, needed_plugins,
               tracked_file, container, recreates, data_was_replaced, had_no_data, data_version,
-              repo_paths)
+              repo_paths, was_down)
 DROVER_STORED(rollout::NodeAccess, security, tls)
 DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins,
               access)
@@ -161,7 +164,7 @@ DROVER_STORED(rollout::Flush, times)
 DROVER_STORED(rollout::RetryFailedShards, only_unassigned)
 DROVER_STORED(rollout::RegisterRepository, name, type, settings)
 DROVER_STORED(rollout::RestoreSnapshot, repository, snapshot, indices, global_state, rest)
-DROVER_STORED(rollout::RestoreMetadata, repositories, closed_indices)
+DROVER_STORED(rollout::RestoreMetadata, repositories, closed_indices, without_policies)
 DROVER_STORED(rollout::CopyWrites, stage)
 DROVER_STORED(rollout::AddVotingExclusion, nodes)
 DROVER_STORED(rollout::StopPolicies, names)
@@ -197,11 +200,10 @@ DROVER_STORED(rollout::MemberHooks, stage, next, failures, refusals, operation, 
 DROVER_STORED(rollout::PendingUndo, hook, key, node, node_id, host, project, service, due_since,
               serving, next_try, left_out, unverified, error, output)
 DROVER_STORED(rollout::HookState, members, pending, timeouts)
+DROVER_STORED(rollout::CopyResult, finished, losses, of_plugins, copied, deleted)
+DROVER_STORED(rollout::RetainedWrites, progress_, nodes_, copy_, restored_, backup_, was_opened_,
+              is_exact_)
 // The plan, the checks and the inventory have rows of their own.
-DROVER_STORED(rollout::CopyResult, finished, problems, is_final, deferred, of_plugins, copied,
-              deleted)
-DROVER_STORED(rollout::RetainedWrites, restored, state, copy, closing, was_opened, is_exact,
-              needs_open_copy, backup)
 DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
               refused, changes, batch, members, companions, cleanup, hooks, clear_archived,
               lost_settings, no_return_announced, snapshot, snapshot_done, rolling, restoring,

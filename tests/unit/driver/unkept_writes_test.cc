@@ -40,7 +40,7 @@ class WritesFromEventsTest : public ::testing::Test {
 TEST_F(WritesFromEventsTest, TheyWaitUntilACopyOfThisRollbackIsComplete) {
   Append("writes.kept", {{"rollback", "other"}, {"indexes", "x"}, {"complete", "true"}});
   Append("writes.kept", {{"rollback", "b1"}, {"indexes", "logs,shop"}, {"complete", "false"}});
-  EXPECT_EQ(Read().state, WritesState::kWaiting);
+  EXPECT_EQ(Read().state, WritesState::kMissing);
   EXPECT_THAT(Read().copy.finished, ::testing::ElementsAre("logs", "shop"));
   Append("writes.kept", {{"rollback", "b1"}, {"complete", "true"}});
   Append("leftover.removed",
@@ -65,7 +65,7 @@ TEST_F(WritesFromEventsTest, NothingIsReadBeyondARollbackOfThisRelease) {
 
 TEST_F(WritesFromEventsTest, TheRemovalOfTheirDataHasGivenThemUp) {
   Append("leftover.removed", {{"path", "/backups/drover-a0"}});
-  EXPECT_EQ(Read().state, WritesState::kWaiting);
+  EXPECT_EQ(Read().state, WritesState::kMissing);
   Append("leftover.removed",
          {{"path", "/data/.drover-kept/" + rollout::RetainedName(rollback_.id)}});
   EXPECT_EQ(Read().state, WritesState::kGivenUp);

@@ -141,9 +141,11 @@ std::map<std::string, Sample> MemberSamplesOfUndo() {
       {"THAW (metadata)",
        UndoingUntil(3, [](const Harness& h) { return Awaits<RestoreMetadata>(h); })},
       {"THAW (copies)", UndoingUntil(3, [](const Harness& h) { return Awaits<CopyWrites>(h); })},
-      {"THAW (copied)",
-       UndoingUntil(
-           3, [](const Harness& h) { return h.rollout().writes.closing == Closing::kFilled; })},
+      {"THAW (copied)", UndoingUntil(3,
+                                     [](const Harness& h) {
+                                       return h.rollout().writes.KeepsNodesClosed() &&
+                                              h.rollout().writes.state() == WritesState::kKept;
+                                     })},
       {"THAW (registers)",
        UndoingUntil(3, [](const Harness& h) { return Awaits<RegisterRepository>(h); })},
       {"THAW (registers again)", RegistersAgain()},

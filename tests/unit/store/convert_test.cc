@@ -1,6 +1,7 @@
 // Engine structs → stored messages → bytes → engine structs, all fields of them.
 #include <gmock/gmock.h>
 #include <google/protobuf/reflection.h>
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include "controller/store/convert/convert_campaign.h"
@@ -63,6 +64,9 @@ TEST(ConvertTest, PlanWritesEveryFieldOfItsMessage) {
   ToProto(plan, &message);
   std::vector<std::string> unset;
   Unset(message, &unset);
+  // Only release 0.2.0 has written these.
+  std::erase(unset, "drover.store.v1.Undo.keeps_writes");
+  std::erase(unset, "drover.store.v1.Undo.has_writes");
   // One of the recorded settings had no value, of what is adopted, undone, restored and taken over.
   const std::string value = "drover.store.v1.SnapshotOrigin.Setting.value";
   EXPECT_THAT(unset, ElementsAre(value, value, value, value));
@@ -199,6 +203,39 @@ TEST(ConvertTest, PausesAndWaitsOfEarlierReleasesBecomeValues) {
 }
 
 // A round trip would not notice two alternatives that are stored as each other.
+// Release 0.2.0 has state 1 for waiting; closing 1 is filling, and 3 is opening.
+rollout::RetainedWrites EarlierWrites(const std::string& text) {
+  v1::RolloutState stored;
+  ToProto(rollout::Rollout{}, &stored);
+  EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, stored.mutable_writes()));
+  DecodeErrors errors;
+  const rollout::Rollout loaded = FromProto(stored, &errors);
+  EXPECT_TRUE(errors.status().ok()) << errors.status();
+  return loaded.writes;
+}
+
+TEST(ConvertTest, ARollbackThatTheLastReleaseLeftClosedStillOwesItsCopy) {
+  EXPECT_TRUE(EarlierWrites("state: 1 closing: 1").AwaitsClosedCopy());
+}
+
+TEST(ConvertTest, AnIndexThatTheLastReleaseWasFillingIsLeftToTheMerge) {
+  const rollout::RetainedWrites writes = EarlierWrites(
+      "state: 1 closing: 3 needs_open_copy: true copy { finished: 'books' deferred: 'logs' }");
+  EXPECT_TRUE(writes.AreOwed());
+  EXPECT_FALSE(writes.KeepsNodesClosed());
+  EXPECT_THAT(writes.copy().finished, ElementsAre("books"));
+}
+
+TEST(ConvertTest, AProblemOfTheLastReleaseBecomesALoss) {
+  const rollout::RetainedWrites writes =
+      EarlierWrites("state: 1 closing: 3 copy { problems: 'logs: its mapping was rejected' }");
+  EXPECT_EQ(writes.state(), rollout::WritesState::kMissing);
+  EXPECT_TRUE(writes.CanKeepMore());
+  ASSERT_EQ(writes.copy().losses.size(), 1);
+  EXPECT_EQ(writes.copy().losses[0].object, "logs");
+  EXPECT_EQ(writes.copy().losses[0].reason, "its mapping was rejected");
+}
+
 TEST(ConvertTest, EachActionIsStoredUnderItsOwnName) {
   rollout::Rollout rollout;
   Filler().Fill(rollout);

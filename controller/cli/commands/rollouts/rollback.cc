@@ -105,6 +105,7 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   command.request.mutable_goal()->set_cluster(cluster);
   command.request.mutable_goal()->set_kind(v1::ROLLOUT_KIND_ROLLBACK);
   if (args.discard_writes) command.request.set_discard_writes(true);
+  if (args.accept_loss) command.request.set_accept_loss(true);
   // With a tier, the owner has chosen the step.
   if (given.tier > 0 && !IsRunning(session, command.request, given.tier))
     return RollBack(session, args);
@@ -143,6 +144,7 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   request.set_tier(args.tier);
   request.set_revert(args.revert);
   if (args.discard_writes) request.set_discard_writes(true);
+  if (args.accept_loss) request.set_accept_loss(true);
   if (!args.ends.empty()) request.set_ends(args.ends);
   for (const std::string& check : args.waive.checks) request.add_waive(check);
   request.set_waive_reason(args.waive.reason);
@@ -180,6 +182,10 @@ void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
   sub->add_flag("--discard-writes", args.discard_writes,
                 args.revert ? "Give up what clients have written since the rollback"
                             : "Give exactly the backup, without what clients have written since");
+  if (!args.revert) {
+    sub->add_flag("--accept-loss", args.accept_loss,
+                  "Go back even if some writes cannot be kept, and keep the others");
+  }
   AddWaive(sub, args.waive);
   sub->add_flag("--accept-downtime")->Hide();  // an upgrade has needed it
   sub->add_flag("--dry-run,--plan", args.plan_only, "Show the plan, and change nothing");

@@ -42,7 +42,8 @@ std::string WhatWasDone(const v1::Rollout& rollout) {
     case RolloutType::kRepair:
       return "Search is up, on " + version;
     case RolloutType::kRevert:
-      return "Reverted the rollback";
+      return rollout.automatic() ? "Not rolled back: " + version + " serves again, with every write"
+                                 : "Reverted the rollback";
     case RolloutType::kRollback:
       return "Rolled back to " + version;
     case RolloutType::kUpgrade:
@@ -61,7 +62,10 @@ std::string WhatWasDone(const v1::Rollout& rollout) {
 std::string SuccessInWords(const v1::Rollout& rollout, Time now,
                            std::optional<Millis> move_downtime) {
   std::string text = WhatWasDone(rollout);
-  text += rollout.problems().empty() ? "." : ", but not everything works.";
+  const bool works = std::ranges::all_of(rollout.problems(), [&rollout](const auto& one) {
+    return rollout.automatic() && one.of_writes();
+  });
+  text += works ? "." : ", but not everything works.";
   if (const std::string down = DowntimeTimes(rollout, now); !down.empty()) text += " " + down;
   if (move_downtime) {
     text += (rollout.repair() ? " The data move caused " : " Before that, the data move caused ") +
@@ -170,7 +174,8 @@ std::string LabelOfAction(const v1::Action& action, const v1::Rollout& rollout) 
   if (purpose == v1::ACTION_PURPOSE_ROLL_BACK && rollout.repair()) return "To undo the upgrade";
   // That would be the log of the old container, which runs again.
   if (purpose == v1::ACTION_PURPOSE_READ_LOG && rollout.returned_to_service()) return "";
-  if (kLabels.contains(purpose)) return kLabels.at(purpose);
+  const bool follows_failure = purpose == v1::ACTION_PURPOSE_ROLL_BACK && rollout.automatic();
+  if (kLabels.contains(purpose) && !follows_failure) return kLabels.at(purpose);
   // The first sentence of any other action is its label.
   return Sanitize(action.text().substr(0, (action.text() + " ").find(". ")));
 }

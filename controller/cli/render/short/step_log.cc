@@ -80,9 +80,9 @@ std::optional<FinishedStep> StepOfEvent(const v1::Event& event, const v1::Rollou
 // Events that explain a delay, or that the outcome does not repeat.
 bool IsWorthANote(const v1::Event& event) {
   static const std::set<std::string> kKinds = {
-      "agent.lost",          "controller.recovered", "member.unclean",
-      "member.hook_skipped", "member.differs",       "rollout.waits",
-      "writes.copying",      "rollback.opening",     "rollback.opened"};
+      "agent.lost",      "controller.recovered", "member.unclean", "member.hook_skipped",
+      "member.differs",  "rollout.waits",        "writes.copying", "rollback.opening",
+      "rollback.opened", "rollback.reverting"};
   return kKinds.contains(event.kind()) && EventField(event, "routine").empty();
 }
 

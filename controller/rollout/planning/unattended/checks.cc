@@ -49,7 +49,7 @@ Finding FindUnprovenReturn(const Plan& plan) {
 std::vector<std::string> ObjectsThatWouldBeLost(const Undo& undo, const Inventory& now) {
   std::vector<std::string> objects;
   for (const char* section : {kMetadataSection, kSettingSection}) {
-    if (undo.keeps_writes && section == std::string(kMetadataSection)) continue;
+    if (undo.KeepsWrites() && section == std::string(kMetadataSection)) continue;
     const SectionChanges changes = CompareSection(section, undo.expected, now);
     if (!changes.error.empty())
       objects.push_back("what could not be compared (" + changes.error + ")");
@@ -106,7 +106,8 @@ CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
 
 CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& world,
                                const std::vector<std::string>& not_copied) {
-  std::string loss = (undo.lossy && !undo.keeps_writes) || undo.attempt_has_served ? undo.loss : "";
+  std::string loss =
+      (undo.lossy && !undo.KeepsWrites()) || undo.attempt_has_served ? undo.loss : "";
   if (loss.empty() && plan.StopsAll() && world.cluster_error.empty()) {
     auto objects = ObjectsThatWouldBeLost(undo, TakeInventory(plan.spec, world));
     objects.insert(objects.end(), not_copied.begin(), not_copied.end());

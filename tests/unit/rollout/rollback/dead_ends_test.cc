@@ -4,11 +4,11 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/planning/windows.h"
-#include "controller/rollout/rollback/closed_start.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_validation.h"
 #include "controller/rollout/rollback/upgrade_history.h"
+#include "controller/rollout/writes/closed_start.h"
 #include "tests/unit/rollout/matchers.h"
 #include "tests/unit/rollout/undo_runs.h"
 

@@ -144,7 +144,7 @@ TEST_F(FailedRollbackTest, AResumeLosesNoWritesOfTheRestartedNodes) {
   keeping.world.cluster.indices.front().operations = 105;
   keeping.Ask(Request::kResume);
   keeping.Run();
-  EXPECT_EQ(keeping.rollout().writes.state, WritesState::kKept);
+  EXPECT_EQ(keeping.rollout().writes.state(), WritesState::kKept);
   discards_ = true;
   Harness h = Failed(2), silent = h;
   h.world.cluster.indices.front().operations = 105;

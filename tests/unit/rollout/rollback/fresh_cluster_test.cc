@@ -329,7 +329,7 @@ TEST_F(FreshClusterTest, NothingIsCopiedWhileAPrimaryIsBeingRestored) {
   };
   h.Ask(Request::kStart);
   h.Run();
-  EXPECT_EQ(h.rollout().writes.state, WritesState::kKept);
+  EXPECT_EQ(h.rollout().writes.state(), WritesState::kKept);
 }
 
 TEST_F(FreshClusterTest, ARollbackThatTheFirstReleaseHasLeftLiftsItsHoldAndNamesItsSavedWrites) {

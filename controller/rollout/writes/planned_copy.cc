@@ -1,4 +1,4 @@
-#include "controller/rollout/rollback/planned_copy.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -11,7 +11,8 @@
 #include "controller/rollout/rollback/lost_writes.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/automatic_revert.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::rollout {
 namespace {
@@ -19,6 +20,7 @@ namespace {
 constexpr size_t kMostNamedInCopy = 20;
 // A cautious figure for one node with two cores.
 constexpr uint64_t kCopiedPerSecond = 10'000;
+constexpr Millis kLongCopy = std::chrono::minutes(5);
 
 bool HasOtherDocuments(const std::string& name, const IndexMarks& now, const WriteMarks& before) {
   for (size_t i = 0; i < now.shards.size(); ++i) {
@@ -38,9 +40,13 @@ std::vector<std::string> IndexesGoneSince(const WriteMarks& before, const WriteM
   return names;
 }
 
-// No value if the cluster cannot say.
-std::optional<uint64_t> OperationsToCopy(const Undo& undo, const World& world) {
-  const WriteMarks& now = world.contents.marks;
+CheckResult JudgeWrites(const char* title, const Finding& finding) {
+  return Judge({.id = "B12", .title = title, .repeat = Repeat::kOnce}, finding, {});
+}
+
+}  // namespace
+
+std::optional<uint64_t> OperationsToCopy(const Undo& undo, const WriteMarks& now) {
   if (!now.is_read || !undo.expected.marks.is_read || !undo.first_attempt.empty())
     return std::nullopt;
   uint64_t count = 0;
@@ -49,11 +55,9 @@ std::optional<uint64_t> OperationsToCopy(const Undo& undo, const World& world) {
   return count;
 }
 
-CheckResult JudgeWrites(const char* title, const Finding& finding) {
-  return Judge({.id = "B12", .title = title, .repeat = Repeat::kOnce}, finding, {});
+std::string DescribeOperations(uint64_t count) {
+  return std::to_string(count) + (count == 1 ? " operation" : " operations");
 }
-
-}  // namespace
 
 uint64_t OperationsOn(const std::string& name, const IndexMarks& index, const WriteMarks& before) {
   uint64_t count = 0;
@@ -88,7 +92,7 @@ std::vector<std::string> ChangedPluginIndexes(const WriteMarks& before, const Wr
 
 const WriteMarks& MarksOfBackup(const Rollout& rollback) {
   const std::optional<Undo>& undo = rollback.plan->undo;
-  return undo && undo->expected.marks.is_read ? undo->expected.marks : rollback.writes.backup;
+  return undo && undo->expected.marks.is_read ? undo->expected.marks : rollback.writes.backup();
 }
 
 bool LacksMarksOfVolumes(const Plan& plan) {
@@ -96,76 +100,94 @@ bool LacksMarksOfVolumes(const Plan& plan) {
 }
 
 bool MayHaveWrites(const Plan& plan, const std::vector<MemberState>& states, const World& world) {
-  const Inventory& backup = plan.undo->expected;
-  if (!world.contents.marks.is_read)
-    return plan.undo->lossy || !WhyNotLossless(plan, states, world).empty();
-  if (!backup.marks.is_read) return true;
-  const SectionChanges objects =
-      CompareSection(kMetadataSection, backup, TakeInventory(plan.spec, world));
-  return HaveClientsWritten(backup.marks, world.contents.marks) || !objects.added.empty() ||
-         !objects.changed.empty() || !objects.missing.empty();
+  return world.cluster_error.empty() || plan.undo->lossy ||
+         !WhyNotLossless(plan, states, world).empty();
 }
 
-void DescribeKeptWrites(const World& world, Plan* plan) {
+void PlanCopy(const World& world, bool has_outdated_backup, Plan* plan) {
   Undo& undo = *plan->undo;
+  // After an attempt, the cluster says nothing about the data that it has replaced.
+  if (undo.first_attempt.empty() && (has_outdated_backup || MayHaveWrites(*plan, {}, world)))
+    undo.goal = WritesGoal::kKeepMost;
+  if (undo.CopiesWrites() && world.cluster_error.empty()) undo.goal = WritesGoal::kKeepAll;
+  if (undo.CopiesWrites() && plan->request.accept_loss) undo.goal = WritesGoal::kKeepMost;
+  const std::optional<uint64_t> count = OperationsToCopy(undo, world.contents.marks);
   std::string text = "keeps every write; no client has made one since the backup so far";
   if (undo.attempt_has_served) {
     text = "keeps what clients wrote before the first attempt";
-  } else if (undo.has_writes) {
-    const std::optional<uint64_t> count = OperationsToCopy(undo, world);
+  } else if (undo.CopiesWrites() &&
+             (!count || has_outdated_backup ||
+              HaveClientsWritten(undo.expected.marks, world.contents.marks))) {
     const std::vector<std::string> gone =
         count ? IndexesGoneSince(undo.expected.marks, world.contents.marks)
               : std::vector<std::string>();
     text = (gone.empty() ? "" : "deletes index " + Join(gone, kMostNamedInCopy) + " again, and ") +
            "keeps what clients have written since the backup";
-    if (count > 0)
-      text +=
-          " (" + std::to_string(*count) + (count == 1 ? " operation" : " operations") + " so far)";
-    text += "; for exactly the backup, add --discard-writes";
+    if (count > 0) text += " (" + DescribeOperations(*count) + " so far)";
+    text +=
+        ExpectedCopyTime(*plan, world) > kLongCopy
+            ? "; search is down during that copy. For a short outage, add --discard-writes, and "
+              "merge the writes afterwards: " +
+                  printed::KeepWrites(plan->spec.name)
+            : "; for exactly the backup, add --discard-writes";
   }
   const std::vector<std::string> of_plugins =
       ChangedPluginIndexes(undo.expected.marks, world.contents.marks);
   if (!of_plugins.empty() && undo.expected.marks.is_read) {
     text += "; these belong to their version, and return to the backup: " +
             Join(of_plugins, kMostNamedInCopy);
-  } else if (undo.has_writes && !world.contents.marks.is_read) {
+  } else if (undo.CopiesWrites() && !world.contents.marks.is_read) {
     text += "; cluster settings, plugins' indexes and Dashboards' objects return to the backup";
   }
   undo.loss = text + undo.loss;
 }
 
 Millis ExpectedCopyTime(const Plan& plan, const World& world) {
-  const Undo& undo = *plan.undo;
-  const uint64_t all = OperationsToCopy(undo, world).value_or(0);
-  uint64_t appended = 0;
-  for (const IndexView& index : world.cluster.indices) {
-    const auto marks = world.contents.marks.indexes.find(index.name);
-    if (marks == world.contents.marks.indexes.end()) continue;
-    const auto before = undo.expected.documents.find(index.name);
-    const uint64_t operations = OperationsOn(index.name, marks->second, undo.expected.marks);
-    if (index.docs >= operations + (before == undo.expected.documents.end() ? 0 : before->second))
-      appended += operations;
+  return std::chrono::seconds(OperationsToCopy(*plan.undo, world.contents.marks).value_or(0) /
+                              kCopiedPerSecond);
+}
+
+std::string CommandAtAnyPrice(const Plan& rollback) {
+  std::vector<std::string> checks;
+  std::string reason;
+  for (const Waiver& waiver : rollback.request.waivers) {
+    checks.push_back(waiver.check);
+    reason = waiver.reason;
   }
-  const uint64_t while_closed = all > kMostWhileClosed ? all - std::min(all, appended) : all;
-  return std::chrono::seconds(while_closed / kCopiedPerSecond);
+  return printed::RollbackOf(rollback.undo->rollout) +
+         (rollback.undo->tier == 3 ? " --tier 3" : "") + " --accept-loss" +
+         printed::Waivers(checks, reason);
+}
+
+Loss LossBetweenAttempts(const RolloutId& rollback) {
+  return {"", "what clients wrote between the attempts at the rollback is only in the leftover " +
+                  RetainedName(rollback)};
 }
 
 CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world) {
   const char* title = "Writes since the backup";
-  const std::string retained = "the retained data keeps them";
-  if (preview.obstacle.empty()) {
-    return JudgeWrites(title, preview.not_kept.empty()
-                                  ? Pass("nothing is known to prevent their copy")
-                                  : Warn("cannot be kept: " + Joined(preview.not_kept, "; "),
-                                         "continue only if you accept that; " + retained));
+  const Undo& undo = *plan.undo;
+  const bool needs_all = undo.goal == WritesGoal::kKeepAll;
+  std::vector<Loss> losses = preview.losses;
+  if (needs_all && undo.attempt_has_served)
+    losses.push_back(LossBetweenAttempts(RolloutId(plan.id.str())));
+  std::string evidence;
+  if (!preview.obstacle.empty()) {
+    const uint64_t count = OperationsToCopy(undo, world.contents.marks).value_or(0);
+    evidence = "no write can be kept" + (count > 0 ? " (" + DescribeOperations(count) + ")" : "") +
+               ": " + preview.obstacle;
+  } else if (!losses.empty()) {
+    evidence = "cannot be kept: " + Joined(DescribeLosses(losses), "; ");
+  } else if (const std::string why = WhyNoRevert(plan); needs_all && !why.empty()) {
+    return JudgeWrites(title, Block("Drover could not revert a failed copy, because " + why,
+                                    "to keep what it can then: " + CommandAtAnyPrice(plan)));
+  } else {
+    return JudgeWrites(title, Pass("nothing is known to prevent their copy"));
   }
-  const std::string evidence = "no write can be kept: " + preview.obstacle;
-  // With half of its nodes gone, a cluster may answer and still not serve.
-  if (!world.cluster_error.empty() || world.cluster.health.status == "red")
-    return JudgeWrites(title, Warn(evidence, "the rollback goes on, and " + retained));
-  Finding finding = Block(
-      evidence, "fix that; or to go back without them: " + printed::RollbackOf(plan.undo->rollout) +
-                    " --discard-writes");
+  if (!needs_all)
+    return JudgeWrites(title, Warn(evidence, "the rollback goes on; the retained data keeps them"));
+  Finding finding =
+      Block(evidence, "fix that; or to go back without them: " + CommandAtAnyPrice(plan));
   finding.needs_admin_certificate = preview.needs_admin_certificate;
   return JudgeWrites(title, finding);
 }
@@ -187,11 +209,10 @@ CheckResult CheckRevertLoss(const Plan& plan, const World& world) {
 }
 
 std::string DescribeCopy(const RetainedWrites& writes) {
-  const CopyResult& copy = writes.copy;
-  const bool is_whole = writes.state == WritesState::kKept;
+  const CopyResult& copy = writes.copy();
+  const bool is_whole = writes.state() == WritesState::kKept;
   if (!is_whole && copy.finished.empty() && copy.copied + copy.deleted == 0)
-    return "Kept none of the writes since the backup" +
-           std::string(writes.needs_open_copy ? " so far." : ".");
+    return "Kept none of the writes since the backup.";
   if (is_whole && copy.copied + copy.deleted == 0) return "Kept every write since the backup.";
   return std::string(is_whole ? "Kept every write" : "Kept a part of the writes") +
          " since the backup: " + std::to_string(copy.copied) +
@@ -201,18 +222,28 @@ std::string DescribeCopy(const RetainedWrites& writes) {
 
 std::vector<std::string> DescribeUnkeptWrites(const Rollout& rollout) {
   const RetainedWrites& writes = rollout.writes;
-  if (!HasEnded(rollout.phase) || !HasReplacedData(rollout) || !rollout.plan->undo->keeps_writes ||
-      writes.state != WritesState::kWaiting)
-    return {};
-  std::vector<std::string> lines = {DescribeCopy(writes) + " The retained data has the rest."};
-  for (const std::string& problem : writes.copy.problems) lines.push_back("not kept: " + problem);
+  const std::optional<Undo>& undo = rollout.plan->undo;
+  std::vector<std::string> lines;
+  const auto add = [&lines](const char* label, const std::vector<Loss>& losses) {
+    for (const std::string& loss : DescribeLosses(losses)) lines.push_back(label + loss);
+  };
+  if (undo && undo->failed) {
+    lines = {"The rollback has failed: " + undo->failed->reason};
+    add("cannot be kept: ", undo->failed->losses);
+  } else if (HasLeftToRevert(rollout) || (rollout.phase == Phase::kPaused && writes.AreOwed())) {
+    add("cannot be kept: ", writes.copy().losses);
+  } else if (HasEnded(rollout.phase) && HasReplacedData(rollout) && undo && undo->KeepsWrites() &&
+             writes.AreUnkept()) {
+    lines = {DescribeCopy(writes) + " The retained data has the rest."};
+    add("not kept: ", writes.copy().losses);
+  }
   return lines;
 }
 
 bool WasCopiedTo(const Rollout& rollout) {
   const RetainedWrites& writes = rollout.writes;
-  return !writes.copy.finished.empty() || writes.copy.copied + writes.copy.deleted > 0 ||
-         (writes.closing != Closing::kNone && writes.state == WritesState::kKept);
+  return !writes.copy().finished.empty() || writes.copy().copied + writes.copy().deleted > 0 ||
+         (writes.HasClosedStart() && writes.state() == WritesState::kKept);
 }
 
 }  // namespace drover::rollout

@@ -1,9 +1,9 @@
-#include "controller/rollout/rollback/unkept_history.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 #include <algorithm>
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/rollback/planned_copy.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -12,7 +12,7 @@ namespace {
 bool MayHaveClientsWrites(const Rollout& rollback) {
   const Undo& undo = *rollback.plan->undo;
   if (!rollback.inventory || !rollback.inventory->marks.is_read || !undo.first_attempt.empty() ||
-      !undo.expected.marks.is_read || !rollback.writes.copy.problems.empty())
+      !undo.expected.marks.is_read || !rollback.writes.copy().losses.empty())
     return true;
   return HaveClientsWritten(undo.expected.marks, rollback.inventory->marks);
 }
@@ -26,11 +26,11 @@ bool IsSystemIndex(const std::string& name, const IndexMarks& index) {
 std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history) {
   std::vector<UnkeptWrites> found;
   for (const Rollout* one : history.RollbacksInEffect()) {
-    if (one->writes.state != WritesState::kWaiting || !MayHaveClientsWrites(*one)) continue;
+    if (!one->writes.AreUnkept() || !MayHaveClientsWrites(*one)) continue;
     const bool is_latest = one == history.LatestRollback();
-    const bool can_copy = is_latest && !one->writes.copy.is_final && MarksOfBackup(*one).is_read;
+    const bool can_copy = is_latest && one->writes.CanKeepMore() && MarksOfBackup(*one).is_read;
     found.push_back(
-        {one->id.str(), one->writes.copy.problems, is_latest, can_copy, !HasEnded(one->phase)});
+        {one->id.str(), one->writes.copy().losses, is_latest, can_copy, !HasEnded(one->phase)});
   }
   return found;
 }
@@ -45,7 +45,7 @@ WritesUpdated GiveUpWrites(const Rollout& rollback, const std::string& by) {
   record.kind = "writes.given_up";
   record.text = by + " has given up the writes that are only in the retained data";
   record.fields = {{"by", by}};
-  return {WritesState::kGivenUp, rollback.writes.copy, record};
+  return {WritesState::kGivenUp, rollback.writes.copy(), record};
 }
 
 }  // namespace drover::rollout

@@ -1,9 +1,10 @@
 // What a rollback's plan and its ending say about the writes since the backup. Pure.
 
-#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_PLANNED_COPY_H_
-#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_PLANNED_COPY_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_WRITES_PLANNED_COPY_H_
+#define DROVER_CONTROLLER_ROLLOUT_WRITES_PLANNED_COPY_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,14 +13,11 @@
 
 namespace drover::rollout {
 
-// Of more documents than this, those that were only appended are copied after the opening.
-inline constexpr uint64_t kMostWhileClosed = 250'000;
-
 // What the running cluster shows of a copy that is yet to come.
 struct CopyPreview {
   std::string obstacle = {};  // why no write can be kept
   bool needs_admin_certificate = false;
-  std::vector<std::string> not_kept = {};  // "INDEX: REASON"
+  std::vector<Loss> losses = {};
 };
 
 // Where the backup ends. Not read if neither the upgrade nor the rollback has recorded that.
@@ -27,31 +25,36 @@ const WriteMarks& MarksOfBackup(const Rollout& rollback);
 // Whether the closed cluster has to show them, on its restored volumes.
 bool LacksMarksOfVolumes(const Plan& plan);
 
-// False only if no client has changed anything that a copy would keep. `states` is empty before the
-// rollback starts.
+// False only if no node has served since its backup. `states` is empty before the rollback starts.
 bool MayHaveWrites(const Plan& plan, const std::vector<MemberState>& states, const World& world);
 // The writes and deletions of clients since `before`.
 uint64_t OperationsOn(const std::string& name, const IndexMarks& index, const WriteMarks& before);
+// Those of all indexes. No value if the marks cannot say.
+std::optional<uint64_t> OperationsToCopy(const Undo& undo, const WriteMarks& now);
+std::string DescribeOperations(uint64_t count);
 // Whether an index of clients, or its definition, differs.
 bool HaveClientsWritten(const WriteMarks& before, const WriteMarks& now);
 // Those that belong to their version, and have had writes that are more than housekeeping.
 std::vector<std::string> ChangedPluginIndexes(const WriteMarks& before, const WriteMarks& now);
 
-// Of a plan that keeps the writes. Puts its own words before `undo.loss`, which has the exceptions.
-void DescribeKeptWrites(const World& world, Plan* plan);
-// How long the copy may take before the opening, for a plan with `undo.has_writes`.
+// Of a plan that keeps the writes: chooses its goal, and puts its own words before `undo.loss`,
+// which has the exceptions.
+void PlanCopy(const World& world, bool has_outdated_backup, Plan* plan);
 Millis ExpectedCopyTime(const Plan& plan, const World& world);
+// The same rollback with --accept-loss.
+std::string CommandAtAnyPrice(const Plan& rollback);
+Loss LossBetweenAttempts(const RolloutId& rollback);
 // B12.
 CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world);
 CheckResult CheckRevertLoss(const Plan& plan, const World& world);
 
 // "Kept every write since the backup: …"
 std::string DescribeCopy(const RetainedWrites& writes);
-// The problems of a rollback that has ended without keeping all that it wanted to.
+// What a rollback could not keep; for an automatic revert, its cause.
 std::vector<std::string> DescribeUnkeptWrites(const Rollout& rollout);
 // Whether a copy has changed the cluster, which is then no longer compared with the backup.
 bool WasCopiedTo(const Rollout& rollout);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_PLANNED_COPY_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_WRITES_PLANNED_COPY_H_

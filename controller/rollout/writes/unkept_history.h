@@ -1,6 +1,6 @@
 // Which rollbacks of a cluster have writes that are neither kept nor given up.
-#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNKEPT_HISTORY_H_
-#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNKEPT_HISTORY_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_WRITES_UNKEPT_HISTORY_H_
+#define DROVER_CONTROLLER_ROLLOUT_WRITES_UNKEPT_HISTORY_H_
 
 #include <vector>
 
@@ -25,4 +25,4 @@ WritesUpdated GiveUpWrites(const Rollout& rollback, const std::string& by);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNKEPT_HISTORY_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_WRITES_UNKEPT_HISTORY_H_
