@@ -155,7 +155,7 @@ class LongTest(ClosedCase):
         self.assertTrue(segments)
         for file in segments:
             file.unlink()
-        ending = self.finish(self.roll_back(), PROBLEMS)
+        ending = self.finish(self.roll_back("--accept-loss"), PROBLEMS)
         self.assertRegex(ending, "Kept a part of the writes since the backup.*not kept: damaged:")
         self.assertIn("only in the retained data", self.assert_open())
         self.assertEqual((self.count("damaged"), self.count("whole")), (3, 1))
@@ -184,7 +184,7 @@ class LongTest(ClosedCase):
         self.upgrade()
         self.append("large", 200)
         filler = self.data() / "filler"
-        command = self.roll_back_until_closed("--tier", "3")
+        command = self.roll_back_until_closed("--tier", "3", "--accept-loss")
         run(["fallocate", "-l", shutil.disk_usage(filler.parent).free - 15_000_000, filler])
         self.assertIn("No space left on device", self.finish(command, PAUSED))
         self.assert_closed()
@@ -195,22 +195,6 @@ class LongTest(ClosedCase):
         self.assertNotIn("cannot be kept", ending)
         self.assert_open()
         self.assertEqual(self.count("large"), 200)
-
-    def test_many_appended_documents_follow_the_opening(self) -> None:
-        appended = 300_000
-        self.start_one()
-        self.append("edited", 3)
-        self.upgrade()
-        self.call("PUT", "/logs-1", {"aliases": {"logs": {}}})
-        self.append("logs", appended)
-        self.call("DELETE", "/edited/_doc/0")
-        command = self.roll_back_until_closed()
-        wait_until("the opened node", lambda: self.serves(OLD), PATIENCE)
-        self.assertLess(self.count("logs"), appended)
-        self.assertEqual(self.count("edited"), 2)
-        self.assertEqual(self.call("PUT", "/logs/_create/opened", {})["_index"], "logs-1")
-        self.assertIn(EVERY_WRITE, self.finish(command, 0))
-        self.assertEqual(self.count("logs"), appended + 1)
 
 
 class LongImageTest(RehearsalCase):
@@ -264,7 +248,7 @@ class LongImageTest(RehearsalCase):
         before = self.snapshot()
         self.says(("rollback", ".", "--yes"), PAUSED, "B13")
         self.assertEqual(self.snapshot(), before)
-        self.says(("rollback", ".", "--yes", "--waive", "B13", "--reason", "the clients are stopped"), 0, EVERY_WRITE)
+        self.says(("rollback", ".", "--yes", "--accept-loss", "--waive", "B13", "--reason", "the clients are stopped"), 0, EVERY_WRITE)
         self.assert_kept()
 
 

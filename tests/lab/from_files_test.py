@@ -181,7 +181,7 @@ class PulledImage(Project):
         self.assertIn(f"{self.directory}/.env:1", refused)
         self.commit(images.reference(OLD))
         self.assertIn("downgrade", self.deploy(expect=REFUSED).text)
-        self.drover("rollout", "rollback", NAME, "--yes")
+        self.drover("rollout", "rollback", NAME, "--accept-loss", "--yes")
         self.expect_node(OLD)
         self.assertIs(json.loads(self.deploy().stdout)["changed"], False)
 
@@ -195,7 +195,7 @@ class BuiltImage(Project):
         self.expect_node(NEW)
         hosts.docker(self.host, "image", "prune", "-f")
         self.git("revert", "--no-edit", "HEAD")
-        self.drover("rollout", "rollback", NAME, "--yes")
+        self.drover("rollout", "rollback", NAME, "--accept-loss", "--yes")
         self.expect_node(OLD)
         self.assertEqual(self.container("Image"), before)
 
@@ -233,7 +233,7 @@ class BuiltImage(Project):
         self.deploys_once("--to", NEW, "--waive", "P47", "--reason", "the build can be repeated")
         self.assertIn("does not contain OpenSearch", self.drover("rollout", "rollback", NAME, "--yes", expect=REFUSED).text)
         self.build(OLD)
-        self.drover("rollout", "rollback", NAME, "--yes")
+        self.drover("rollout", "rollback", NAME, "--accept-loss", "--yes")
         self.expect_node(OLD)
 
     def test_with_a_versioned_name(self):

@@ -184,7 +184,7 @@ class SameImageTest(MoveCase):
         self.refuse(upgrade, "First, move the data", "add --move-data")
         self.assertNotIn("D1", self.expect(self.drover(*upgrade, "--move-data"), 0))
         self.assert_cluster(NEW)
-        self.expect(self.drover("rollback", ".", "--yes"), 0)
+        self.expect(self.drover("rollback", ".", "--accept-loss", "--yes"), 0)
         self.assert_cluster(OLD)
 
     def test_a_stopped_node_whose_file_names_a_missing_image(self):

@@ -193,7 +193,8 @@ class Runner:
             case [*_, "adopt"]:
                 return self._drover("cluster", "adopt", NAME, *consent)
             case ["rollback", tier]:
-                return self._drover("rollout", "rollback", NAME, "--yes", *(["--tier", tier] if tier != "0" else []))
+                loss = ["--accept-loss"] if self.scenario.owner_edits else []
+                return self._drover("rollout", "rollback", NAME, "--yes", *loss, *(["--tier", tier] if tier != "0" else []))
             case _:
                 return self._drover("rollout", step, NAME, "-w")
 
