@@ -13,12 +13,14 @@ find_package(CURL REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(SQLite3 REQUIRED)
 find_package(SQLiteCpp CONFIG REQUIRED)
+# SQLiteCpp's config file uses the old name of this target, and CMake would warn about that once per module.
+set_property(TARGET SQLite::SQLite3 PROPERTY DEPRECATION)
 find_package(yaml-cpp CONFIG REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(CLI11 CONFIG REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
 find_package(Boost CONFIG REQUIRED)
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 # Only the header: the controller loads libpq at run time.
 find_path(DROVER_LIBPQ_INCLUDE_DIR libpq-fe.h PATH_SUFFIXES postgresql pgsql REQUIRED)
 if(DROVER_BUILD_TESTS)
@@ -37,10 +39,7 @@ endfunction()
 drover_import(re2 re2/re2.h)
 drover_import(xxhash xxhash.h)
 
-# yaml-cpp 0.8 and CMake 4.3 renamed these targets.
+# yaml-cpp 0.8 renamed this target.
 if(NOT TARGET yaml-cpp::yaml-cpp)
   add_library(yaml-cpp::yaml-cpp ALIAS yaml-cpp)
-endif()
-if(NOT TARGET SQLite3::SQLite3)
-  add_library(SQLite3::SQLite3 ALIAS SQLite::SQLite3)
 endif()

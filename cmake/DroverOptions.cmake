@@ -1,14 +1,22 @@
 # Compiler settings of Drover's own code, linked PRIVATE; generated code does not get them.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# There are no C++ modules. The scan would preprocess each file twice.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
-# CI uses GCC 12. A new warning of a later compiler must not stop a user's build.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Drover needs GCC 16 or later, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. Put a newer one first "
+                      "in PATH, and delete ${PROJECT_BINARY_DIR}. docs/getting-started/install.md says where to get it.")
+endif()
+
+# CI uses GCC 16. A new warning of another compiler must not stop a user's build.
 set(checked_compiler OFF)
-if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 17)
   set(checked_compiler ON)
 endif()
 option(DROVER_WERROR "Treat warnings as errors" ${checked_compiler})
@@ -53,9 +61,10 @@ endif()
 # A unity file includes its sources by absolute path. Without this, __FILE__ would differ between clones.
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 
+# -Wno-cpp: Debian's Abseil includes <ciso646>, which has a #warning.
 add_library(drover_options INTERFACE)
 target_compile_options(drover_options INTERFACE
-  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual
+  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual -Wno-cpp
   $<$<BOOL:${DROVER_WERROR}>:-Werror> $<$<BOOL:${CMAKE_UNITY_BUILD}>:-Wno-shadow>)
 target_include_directories(drover_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(drover_options INTERFACE drover_libraries)

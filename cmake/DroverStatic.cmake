@@ -1,6 +1,6 @@
 # DROVER_STATIC: links Debian's static archives, so that the programs run on other distributions.
 #   drover_static_runtime    one file that runs on any Linux: the agent and the CLI
-#   drover_portable_runtime  takes only glibc, libgcc, libcurl, OpenSSL and zlib from the system: controller and web UI
+#   drover_portable_runtime  takes only glibc, libcurl, OpenSSL and zlib from the system: controller and web UI
 
 function(drover_find_archives result)
   set(paths "")
@@ -25,7 +25,7 @@ target_link_libraries(drover_static_runtime INTERFACE
 
 add_library(drover_portable_runtime INTERFACE)
 target_link_libraries(drover_portable_runtime INTERFACE
-  -static-libstdc++ -Wl,--gc-sections -Wl,--start-group ${static_paths} ${absl_archives} -Wl,--end-group
+  -static-libstdc++ -static-libgcc -Wl,--gc-sections -Wl,--start-group ${static_paths} ${absl_archives} -Wl,--end-group
   OpenSSL::SSL OpenSSL::Crypto z -Wl,--wrap=arc4random drover_glibc_compat $<TARGET_OBJECTS:drover_glibc_compat>)
 
 drover_find_archives(DROVER_GRPC_REFLECTION grpc++_reflection)

@@ -1,6 +1,6 @@
 # cmake -D SOURCE=DIR -D VERSION=X.Y.Z -P IdentifyBuild.cmake
 # Writes build_version.cc and package_version.cmake into the working directory, if their content has changed.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(ENV{TZ} UTC)
 set(git git --no-optional-locks --git-dir=${SOURCE}/.git --work-tree=${SOURCE})
 execute_process(COMMAND ${git} log -1 --no-show-signature --abbrev=7 --date=format-local:%Y%m%d%H%M%S "--format=%cd %h"

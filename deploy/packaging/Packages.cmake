@@ -4,10 +4,9 @@
 set(linked CLI/CLI.hpp boost/beast.hpp fmt/format.h nlohmann/json.hpp spdlog/spdlog.h)
 list(TRANSFORM linked PREPEND /usr/include/)
 list(APPEND linked ${static_paths} ${absl_archives} ${tls_archives} ${DROVER_TCMALLOC})
-foreach(archive libc.a libstdc++.a)
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${archive} OUTPUT_VARIABLE path OUTPUT_STRIP_TRAILING_WHITESPACE)
-  list(APPEND linked ${path})
-endforeach()
+# libstdc++ and libgcc need none, under the GCC Runtime Library Exception.
+drover_find_archives(libc c)
+list(APPEND linked ${libc})
 add_custom_command(OUTPUT NOTICES
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/notices.py NOTICES ${linked}
   DEPENDS drover packaging/notices.py VERBATIM)

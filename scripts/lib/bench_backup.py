@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The downtime of `drover backup`, what a second one sends, and Drover's memory during a backup and a restore."""
 
 import contextlib

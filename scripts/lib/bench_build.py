@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """CPU time of a clean release build of this commit, and optionally of another one, for scripts/bench."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """scripts/bench commands: how many sequences of tests/commands one process plays in an hour."""
 
 import argparse

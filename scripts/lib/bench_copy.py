@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times cold copies of three hosts' volumes by the agent's own code against `cp --archive`, for scripts/bench."""
 
 import json

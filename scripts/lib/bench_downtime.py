@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The downtime and the disk space of one node's upgrade, by Drover and by `docker compose up -d`, and the time of its return."""
 
 import itertools

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times a takeover and a hand-over between two controllers on PostgreSQL with mock agents, for scripts/bench."""
 
 import statistics

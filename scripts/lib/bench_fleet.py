@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures one drover-controller with many agents that are played on this machine, for scripts/bench."""
 
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The time of `drover host add` for one new host and for ten, for scripts/bench."""
 
 import contextlib

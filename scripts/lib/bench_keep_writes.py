@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A rollback's downtime against that of a restart, the speed of its copy against that of _reindex, and the controller's memory."""
 
 import itertools
@@ -39,7 +39,7 @@ SIZES = {"small": Size("10,000 changes on 100,000 documents", 100_000, 2000, 400
 
 
 def drover(log: TextIO, verb: str, *options: str) -> None:
-    command = [LAB, "host", "exec", HOST, "--", BIN / "drover", verb, specs.load(NAME).folder(HOST), *options, *QUICK]
+    command: list[str | Path] = [LAB, "host", "exec", HOST, "--", BIN / "drover", verb, specs.load(NAME).folder(HOST), *options, *QUICK]
     if status := run(command, env=os.environ | local.variables(HOST), stdout=log, stderr=log, check=False).returncode:
         raise LabError(f"drover {verb} exited with {status}; see {log.name}")
 

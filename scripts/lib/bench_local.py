@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times what single-host mode adds before a plan appears, for scripts/bench."""
 
 import json

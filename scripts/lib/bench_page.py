@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What drover-web takes while many people watch one rollout, for scripts/bench."""
 
 import re

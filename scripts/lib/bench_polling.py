@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures what a waiting rollout fetches from a mock of 100 nodes and 30,000 shards, for scripts/bench."""
 
 import asyncio

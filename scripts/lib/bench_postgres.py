@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times one rolling upgrade with a controller on SQLite and on PostgreSQL, for scripts/bench."""
 
 import contextlib

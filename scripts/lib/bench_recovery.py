@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the lab's case that kills the controller at each step of an upgrade, for scripts/bench: prints how soon it acts again."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The time, disk space and memory of one node's rehearsal, and the live node's search latency meanwhile."""
 
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times one rolling upgrade three ways on the lab, for scripts/bench: a plain loop, Ansible, Drover."""
 
 import json

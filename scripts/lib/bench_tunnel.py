@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times one rolling upgrade with direct endpoints and through the agents, for scripts/bench."""
 
 import json

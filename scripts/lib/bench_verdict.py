@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The time from a node's failure, by Docker's records, until Drover reports it in a rolling upgrade, for scripts/bench."""
 
 import contextlib

@@ -43,7 +43,9 @@ def compiler_flags(build: Path) -> list[str]:
     """The definitions and include paths of all targets: headers, and sources of a unity build, have no entry of their own."""
     entries = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
     flags = dict.fromkeys(flag for entry in entries for flag in FLAG.findall(entry["command"]))
-    return ["-xc++", "-w", "-fmacro-backtrace-limit=0", *shlex.split(" ".join(flags))]
+    # By itself, clang would take the standard library of the distribution's older GCC.
+    gcc = Path(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True).strip()).parent
+    return ["-xc++", f"--gcc-install-dir={gcc}", "-w", "-fmacro-backtrace-limit=0", *shlex.split(" ".join(flags))]
 
 
 def counts(finding: str, files: set[Path]) -> bool:

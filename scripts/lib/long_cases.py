@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Keeps tests/long_cases.tsv, the last pass of each long case, for scripts/test.
 
 `order BUILD` prints a pattern for ctest's -R for each case, the stalest first. `record BUILD` enters the passes in BUILD's reports.

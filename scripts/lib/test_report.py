@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Counts what ctest reported, for scripts/test: `count BUILD` prints one line, `record BUILD SECONDS` writes a page, and `failed BUILD
 [MOST]` prints the lab and browser cases whose last result is no success, as ctest's -R takes them; none where they are more than MOST."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The manual's stopped campaign, on the mock fleet. Usage: campaign_test.py BIN"""
 
 import unittest

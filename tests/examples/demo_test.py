@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs scripts/demo, and then the guides' examples on its cluster. Removes any running lab. Usage: demo_test.py BIN"""
 
 import re

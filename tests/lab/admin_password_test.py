@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A secured node whose owner has only OPENSEARCH_INITIAL_ADMIN_PASSWORD. Usage: admin_password_test.py BIN [TEST...]"""
 
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clients and the owner change a cluster on three hosts during its upgrade. Usage: changing_cluster_test.py BIN [TEST...]"""
 
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Search comes back, whatever happens while a rollback has closed the cluster. Usage: closed_faults_test.py BIN [TEST...]"""
 
 import base64

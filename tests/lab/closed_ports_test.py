@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clusters that publish no port, on a host that drops every connection from the controller: REST goes through the agent.
 
 Usage: closed_ports_test.py BIN_DIRECTORY [TEST...]. The test's own requests are made inside the host's namespace.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """After a rollback, the old version has every acknowledged write, and no client has seen less.
 
 Usage: closed_rollback_test.py BIN [TEST...]. $DROVER_SEED selects the client's requests.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A host with Compose 5 and buildx, in single-host mode. Usage: compose_5_test.py BIN"""
 
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The mock of Dashboards beside one node. Usage: dashboards_test.py BIN [TEST...]"""
 
 import json

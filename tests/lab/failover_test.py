@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Two controllers on PostgreSQL fail during an upgrade and a host reboot, under load. Usage: failover_test.py BIN_DIRECTORY [TEST...]."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Pretends to be an OpenSearch endpoint that lets nobody in: answers each request with 401, over TLS where asked.
 
     fake_endpoint.py ADDRESS PORT [CERTIFICATE KEY]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Projects whose files git owns, on real Engines and nodes: from_files_test.py BIN_DIRECTORY [unittest arguments]."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node that hangs or crashes, in single-host mode. Usage: health_single_host_test.py BIN [TEST...]"""
 
 import sys

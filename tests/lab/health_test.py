@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A bad release stops at the first of three nodes, and every command says why. Usage: health_test.py BIN [TEST...]"""
 
 import json

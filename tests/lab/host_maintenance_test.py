@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Drains and reboots of hosts that clusters share, under load.
 
 Usage: host_maintenance_test.py BIN_DIRECTORY [TEST...]. The policy's `reboot` only creates a file; the test then reboots the

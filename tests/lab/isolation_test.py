@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Lab hosts and their containers reach nothing outside the lab. Only this test's own listeners are ever dialled."""
 
 import ipaddress

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node that cannot join gives its cause within half a minute, or is not stopped. Usage: joining_test.py BIN [TEST...]"""
 
 import time

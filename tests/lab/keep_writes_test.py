@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Unusual indexes in a rollback, and the later merge by `--keep-writes`. Usage: keep_writes_test.py BIN [TEST...]"""
 
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node with the real k-NN plugin, in single-host mode. Usage: knn_test.py BIN"""
 
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests of the lab's own parts that need no Engine: above all that the load client sees what goes wrong."""
 
 import json

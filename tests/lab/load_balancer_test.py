@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """opensearch-py without retries, behind a real HAProxy, while three nodes on three hosts are rolled.
 
 Usage: load_balancer_test.py BIN_DIRECTORY [TEST...]. DROVER_UPGRADES, from 1 to 5 (the default), is the number of upgrades.
@@ -25,7 +25,7 @@ NAME = "balanced"
 HOSTS = ["h1", "h2", "h3"]
 UPGRADES = int(os.environ.get("DROVER_UPGRADES", "5"))
 VERSIONS = ["1.3.20", "2.17.1", "2.19.1", "2.19.3", "2.19.4", "3.8.0"][-UPGRADES - 1:]
-CLIENT = "opensearch-py==3.0.0"
+CLIENT = "opensearch-py==3.2.0"
 CLIENT_DIRECTORY = settings.CACHE / CLIENT.replace("==", "-")
 HOME = settings.LAB / "load-balancer"
 PORT, ADMIN_PORT = 19200, 19299

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A secured node with the Security plugin's default `ip` limiter never blocks Drover. Usage: lockout_test.py BIN [TEST...]"""
 
 import json

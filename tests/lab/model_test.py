@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Holds the model of tests/commands against real nodes. Usage: model_test.py BIN [TEST...]
 
 CasesTest plays the files that say lab=yes, with the expectations that the model meets. ContractTest puts both into the same states.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Data that is not where the Compose file has it. Each remedy is followed by the owner's usual `up -d`.
 
 Usage: move_data_test.py BIN [TEST...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A project whose other services and .env configure Docker and Compose. Usage: neighbors_test.py BIN [TEST...]"""
 
 import json

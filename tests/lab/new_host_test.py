@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows docs/how-to/new-host.md: one host is lost, and its data returns on another. Usage: new_host_test.py BIN [TEST...]"""
 
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Ten nights of the shipped service, on a node with a small disk. Usage: nights_test.py BIN"""
 
 import base64

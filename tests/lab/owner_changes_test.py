@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The owner changes something around a node, and then types one command. Usage: owner_changes_test.py BIN [TEST...]"""
 
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """syslog-ng, rsyslog and Wagtail lose no write in a rollback. Installs them. Usage: real_clients_test.py BIN [TEST...]"""
 
 import contextlib

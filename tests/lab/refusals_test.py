@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Projects that preflight must accept, or refuse with advice that works. Usage: refusals_test.py BIN [TEST...]"""
 
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A rehearsal passes only what it has compared, on the clusters that people have. Usage: rehearsal_coverage_test.py BIN [TEST...]"""
 
 import sys

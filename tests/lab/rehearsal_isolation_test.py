@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A rehearsal cannot touch the cluster, whatever its image does. Usage: rehearsal_isolation_test.py BIN [TEST...]"""
 
 import subprocess

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A rehearsal must predict what a client sees after the real upgrade. Usage: rehearsal_oracle_test.py BIN [TEST...]"""
 
 import json

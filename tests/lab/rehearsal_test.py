@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`drover rehearse` compares searches beside a running node. Usage: rehearsal_test.py BIN [TEST...]
 
 The cases with "Published" in their name read searches from $DROVER_SEARCHES, and exit with 77 without it.

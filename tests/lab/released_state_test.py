@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What an earlier release left on a host still rolls back or resumes. Usage: released_state_test.py BIN TEST...
 
 `Record` writes the archives of tests/programs/data/1ddda91, and needs that release as BIN.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Finding patches behind a proxy, remembering failed ones, and removing what they leave. Usage: releases_test.py BIN [TEST...]"""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`drover repair` on nodes that were broken without Drover. Usage: repair_test.py BIN [TEST...]"""
 
 import json

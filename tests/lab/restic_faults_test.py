@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Faults of a restic repository, and restores beside the original. Usage: restic_faults_test.py BIN [TEST...]"""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`drover backup` on h1 and `drover restore` on h3, over SFTP to h2. Usage: restic_test.py BIN [TEST...]"""
 
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Trials and returns get all that Compose gives a container. Usage: return_container_test.py BIN [TEST...]"""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node that fails in a rolling upgrade or restart serves again without a person. Usage: return_test.py BIN [TEST...]"""
 
 import json

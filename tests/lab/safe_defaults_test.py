@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a success covers beyond the nodes. Usage: safe_defaults_test.py BIN [TEST...]"""
 
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Restores and reindexes that neither lose nor show data. Usage: safe_restore_test.py BIN [TEST...]"""
 
 import json

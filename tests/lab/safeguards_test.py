@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The day when the new version fails, in single-host mode. Usage: safeguards_test.py BIN [TEST...]"""
 
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Builds the programs with a sanitizer, and runs them on a real node. Usage: sanitized_test.py build/{asan,tsan}/bin"""
 
 import re

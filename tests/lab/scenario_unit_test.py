@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The scenario generator and its oracle, without an Engine."""
 
 import copy

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node that runs but does not serve, or that another service keeps down. Usage: serving_test.py BIN [TEST...]"""
 
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A wait for shards that cannot end, ends at once with its cause. Usage: shard_waits_test.py BIN [TEST...]"""
 
 import time

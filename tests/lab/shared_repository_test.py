@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Upgrades that copy only what changed, and their rollbacks. Usage: shared_repository_test.py BIN_DIRECTORY [TEST...]"""
 
 import json

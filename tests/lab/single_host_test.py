@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """`drover upgrade .` on a host that has only Docker. Usage: single_host_test.py BIN [TEST...]
 
 LongOfficialSampleTest reads a public Compose project from $DROVER_CASES, and exits with 77 without it.

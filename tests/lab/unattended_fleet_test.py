@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Nights of an unattended campaign on three hosts, while a client writes. Usage: unattended_fleet_test.py BIN"""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The first upgrade of three hosts without shared storage. Usage: unshared_storage_test.py BIN"""
 
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Version ranges, vendor images and unattended patching, in single-host mode. Usage: versions_test.py BIN [TEST...]"""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Rollbacks of a node whose data has its own disk, in single-host mode. Usage: volumes_test.py BIN [TEST...]"""
 
 import shutil

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The parts of the walk that need no Engine: it stays inside the lab, and its count hides nothing."""
 
 import tempfile

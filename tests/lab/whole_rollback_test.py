@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """After a rollback, the older or the newer version serves everything. Usage: whole_rollback_test.py BIN [TEST...]
 
 `LongReleasedTest` needs the programs of release 0.2.0 in $DROVER_RELEASED_BIN.
@@ -168,7 +168,8 @@ class LongOneNodeTest(WholeCase):
         def with_hook_and_limit(spec: Spec) -> None:
             file = spec.folder(HOST) / "docker-compose.yml"
             hook = [{"command": ["bash", "-c", "until (exec 3<>/dev/tcp/127.0.0.1/9200) 2>/dev/null; do sleep 1; done; touch /tmp/hook"]}]
-            text = file.read_text().replace("    restart: unless-stopped\n", f"    restart: unless-stopped\n    post_start: {json.dumps(hook)}\n")
+            restart = "    restart: unless-stopped\n"
+            text = file.read_text().replace(restart, f"{restart}    post_start: {json.dumps(hook)}\n")
             write_file(file, text.replace("      - path.repo=/snap\n", "      - path.repo=/snap\n      - cluster.max_shards_per_node=6\n"))
 
         self.start_one(prepare=with_hook_and_limit)

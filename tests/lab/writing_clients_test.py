@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every rollback ends by itself while a log shipper writes, and loses nothing. Usage: writing_clients_test.py BIN [TEST...]"""
 
 import collections

@@ -5,6 +5,7 @@ import os
 import runpy
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -24,7 +25,7 @@ class LintScriptTest(unittest.TestCase):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="drover-lint-")))
         self.environment = os.environ | {"XDG_CACHE_HOME": self.enterContext(tempfile.TemporaryDirectory(prefix="drover-cache-"))}
         subprocess.run(["git", "init", "--quiet", self.root], check=True)
-        unity = {"file": "unity_0_cxx.cxx", "command": f'c++ -DNAME=\\"x\\" -I{self.root} -std=c++20 -c unity_0_cxx.cxx'}
+        unity = {"file": "unity_0_cxx.cxx", "command": f'c++ -DNAME=\\"x\\" -I{self.root} -std=c++23 -c unity_0_cxx.cxx'}
         self.write({name: (SOURCE / name).read_text() for name in COPIED})
         self.write({"build/other/compile_commands.json": json.dumps([unity]), "build/other/build.ninja": ""})
         self.write({"common/old.h": OLD_HEADER, "common/old.py": "import os\n"})
@@ -38,7 +39,7 @@ class LintScriptTest(unittest.TestCase):
             (self.root / name).write_text(text)
 
     def lint(self, status, *arguments):
-        command = ["/usr/bin/python3", "scripts/lint", *arguments]
+        command = [sys.executable, "scripts/lint", *arguments]
         done = subprocess.run(command, cwd=self.root, env=self.environment, capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
@@ -51,7 +52,7 @@ class LintScriptTest(unittest.TestCase):
             ("tests/new.py", "import os\n", "F401"),
             ("scripts/new", "#!/bin/bash\nls $1\n", "SC2086"),
             ("tests/new.js", "debugger;\n", "noDebugger"),
-            ("scripts/untyped", "#!/usr/bin/python3\n" + UNTYPED_PYTHON, "no-untyped-def"),
+            ("scripts/untyped", "#!/usr/bin/env python3\n" + UNTYPED_PYTHON, "no-untyped-def"),
             ("web/new.js", UNTYPED_JS, "TS7006"),
         ]:
             with self.subTest(name):
@@ -118,7 +119,7 @@ class LintScriptTest(unittest.TestCase):
         for name, old, new in [
             ("common/new.cc", "p = 0", "q = 0"),
             (".clang-tidy", "misc-unused-*,", ""),
-            ("build/other/compile_commands.json", "-std=c++20", "-std=c++17"),
+            ("build/other/compile_commands.json", "-std=c++23", "-std=c++17"),
             (WRAPPER, "exec ", "exec  "),
         ]:
             with self.subTest(name):

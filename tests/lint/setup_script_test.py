@@ -37,8 +37,8 @@ class SetupScriptTest(unittest.TestCase):
         self.assertLessEqual({"postgresql-16", "clang-tidy-18", "clang-18", "libclang-rt-18-dev"}, self.words("build", "lint", "fuzz"))
 
     def test_prefers_the_tested_version_of_clang(self):
-        self.distribution("clang-tidy-14 clang-tidy-22 clang-tidy-23 libclang-rt-19-dev libclang-rt-22-dev", installed="clang-tidy-14")
-        self.assertLessEqual({"clang-tidy-22", "clang-19"}, self.words("lint", "fuzz"))
+        self.distribution("clang-tidy-14 clang-tidy-22 clang-tidy-23 libclang-rt-22-dev libclang-rt-23-dev", installed="clang-tidy-14")
+        self.assertLessEqual({"clang-tidy-22", "clang-22"}, self.words("lint", "fuzz"))
 
     def test_an_installed_postgresql_is_enough(self):
         self.distribution("postgresql-16 postgresql-18", installed="postgresql-16")

@@ -5,10 +5,10 @@ import re
 
 from drover_lab.shell import LabError, run, say
 
-LIBRARIES = {"libc.so.6", "libm.so.6", "libgcc_s.so.1", "libcurl.so.4", "libssl.so.3", "libcrypto.so.3", "libz.so.1",
+LIBRARIES = {"libc.so.6", "libm.so.6", "libcurl.so.4", "libssl.so.3", "libcrypto.so.3", "libz.so.1",
              "ld-linux-x86-64.so.2", "ld-linux-aarch64.so.1"}
 # Both Ubuntu 22.04 and RHEL 9 have these symbol versions. RHEL's libcurl has none.
-NEWEST = {"GLIBC": (2, 34), "GCC": (7, 0, 0), "OPENSSL": (3, 0, 0), "ZLIB": (1, 2, 9)}
+NEWEST = {"GLIBC": (2, 34), "OPENSSL": (3, 0, 0), "ZLIB": (1, 2, 9)}
 
 
 def built_for_all_distributions():

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The hooks in deploy/hooks, against real HAProxy and Alertmanager processes on loopback."""
 
 import http.server

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Stands in for drover-controller before a real drover-web: the same made-up fleet (world.py), over gRPC.
 
 controller.py SOCKET     then: drover-web with `controller: {address: "unix://SOCKET"}`

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """With the real controller and drover-web: a screen is current or says its age, and an outdated action is refused."""
 
 import re

@@ -26,7 +26,7 @@ CLUSTERS = 9
 class Webhook(BaseHTTPRequestHandler):
     """Records notices, and refuses every approval that it is asked for."""
 
-    server: "Receiver"
+    server: Receiver
 
     def do_POST(self):
         message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
@@ -155,7 +155,7 @@ class Deployment(contextlib.ExitStack):
 
     def controller(self, *arguments: str) -> None:
         """Runs `drover-controller backup` or `restore`."""
-        places = ["--config", self.directory / "controller.yaml", "--data-folder", self.stage.fleet.data]
+        places = ("--config", self.directory / "controller.yaml", "--data-folder", self.stage.fleet.data)
         subprocess.run([BIN / "drover-controller", *arguments, *places], check=True)
 
     def query(self, expression: str) -> list[dict]:

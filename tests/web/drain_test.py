@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A drained host in the CLI, the web UI, Prometheus and notifications, with the real programs on the mock fleet."""
 
 import os

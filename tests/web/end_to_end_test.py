@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The CLI, the web UI, Prometheus and notifications name the same clusters as the state of the mock fleet does."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The page before the lab's real fleet: an upgrade from its plan to its end, while controller and page are restarted."""
 
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The form, the mistakes and the types of the page's JavaScript and of these tests. Ends with 77, which is a skip, where
 a tool is not installed and the others found nothing."""
 
@@ -14,6 +14,7 @@ from protos import Protos
 HERE = Path(__file__).resolve().parent
 PAGES = HERE.parents[1] / "web/pages"
 TOOLS = HERE / "node_modules/.bin"
+PYTHON_TOOLS = HERE.parents[1] / "build/tools/bin"
 
 
 def types_project(folder: str) -> str:
@@ -31,9 +32,15 @@ def main() -> int:
         commands = [
             [str(TOOLS / "biome"), "check", "--error-on-warnings", f"--config-path={HERE}", str(PAGES)],
             [str(TOOLS / "tsc"), "--project", types_project(folder)],
-            ["black", "--quiet", "--check", "--diff", "--line-length=120", *sources],
-            ["pyflakes3", *sources],
-            ["mypy", "--no-error-summary", f"--cache-dir={folder}", "--check-untyped-defs", *sources],
+            [str(PYTHON_TOOLS / "black"), "--quiet", "--check", "--diff", "--line-length=120", *sources],
+            [str(PYTHON_TOOLS / "pyflakes"), *sources],
+            [
+                str(PYTHON_TOOLS / "mypy"),
+                "--no-error-summary",
+                f"--cache-dir={folder}",
+                "--check-untyped-defs",
+                *sources,
+            ],
         ]
         absent = [command[0] for command in commands if shutil.which(command[0]) is None]
         if shutil.which("node") is None:  # which runs the first two

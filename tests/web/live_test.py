@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What moves while one looks, and what happens when the controller or the page's server goes away."""
 
 from moving import Moving

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """How every screen looks: on a phone, in light and dark, to the colour-blind, and with names that are markup."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Views of many clusters: what needs attention, long lists, campaigns, holds and sign-in problems."""
 
 from page_test import PageTest, main
@@ -39,7 +39,7 @@ class OverviewTest(PageTest):
         paused = self.world.data["attention"][0]
         paused["next_steps"] = [{"purpose": "ACTION_PURPOSE_ROLL_BACK", "command": "drover rollback search-prod"}]
         missing = dict(paused, subject="cluster search-prod", summary="search-prod is missing a node", rollout_id="")
-        blocked = dict(missing, subject="blocks", summary="search-prod refuses writes", next_steps=[])
+        blocked: dict = dict(missing, subject="blocks", summary="search-prod refuses writes", next_steps=[])
         self.world.data["attention"] = [paused, blocked, missing]
         self.browser.see("2 items need attention")
         first, _ = self.browser.texts(".attention li")

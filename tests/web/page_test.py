@@ -37,7 +37,7 @@ class PageTest(unittest.TestCase):
     def setUpClass(cls):
         absent = missing()
         if os.environ.get("DROVER_WEB") and not importlib.util.find_spec("grpc"):
-            absent = absent or "python3-grpcio is not installed: scripts/setup browser"
+            absent = absent or "grpcio is not installed: scripts/setup browser"
         if absent:
             raise unittest.SkipTest(absent)
         cls.browser = Browser()

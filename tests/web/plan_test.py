@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The plan screen repeats and starts exactly what was requested."""
 
 from page_test import PageTest, main

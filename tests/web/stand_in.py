@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Stands in for drover-web: serves web/pages from disk and answers the API from a made-up fleet (world.py).
 
 stand_in.py [PORT] [--empty]     then open the address that it prints

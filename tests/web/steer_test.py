@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a person does at the page: sign in, plan, start, pause, resume, skip, approve, abort, cordon."""
 
 from moving import Moving

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Screens do not contradict themselves, and lead to where something can be done."""
 
 from page_test import PageTest, main

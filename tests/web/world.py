@@ -164,7 +164,7 @@ class World:
         plan = dict(self.data["plans"][0], id="9b21d0c5", cluster=request["cluster"], startable=True)
         plan["to_version"] = target or plan["from_version"]
         plan["kind"] = request.get("kind", "ROLLOUT_KIND_UPGRADE")
-        plan["checks"] = [check for check in plan["checks"] if check["verdict"] != "VERDICT_BLOCK"]
+        plan["checks"] = [check for check in self.data["plans"][0]["checks"] if check["verdict"] != "VERDICT_BLOCK"]
         self.data["plans"].append(plan)
         return {"plan": plan}
 

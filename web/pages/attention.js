@@ -16,7 +16,7 @@ const HEALTH = ['red', 'unreachable', 'unknown', 'yellow', 'green'];
 /** All pages of the list. */
 export async function loadAttention() {
   const all = await call('AttentionService/GetAttention', {});
-  for (let page_token = all.next_page_token; page_token; ) {
+  for (let page_token = all.next_page_token; page_token;) {
     const next = await call('AttentionService/GetAttention', { page_token });
     all.items.push(...next.items);
     page_token = next.next_page_token;

@@ -65,7 +65,7 @@ export function eventsScreen(rollout = '') {
   /** @param {number} since @param {number} until */
   const between = async (since, until) => {
     const found = [];
-    for (let next = since, cut = true; cut && next < until; ) {
+    for (let next = since, cut = true; cut && next < until;) {
       const page = await call('EventService/ListEvents', {
         rollout_id: rollout,
         since_sequence: String(next),

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures a controller that runs campaigns and has a long history. Part of scripts/bench fleet."""
 
 import argparse

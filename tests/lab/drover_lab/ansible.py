@@ -4,6 +4,7 @@ The collection comes with the `ansible` package of PyPI, into an environment of 
 """
 
 import os
+import sys
 import tempfile
 import time
 from pathlib import Path
@@ -14,7 +15,7 @@ from .specs import Spec
 
 ENVIRONMENT = settings.CACHE / "ansible"
 COMPLETE = ENVIRONMENT / "complete"
-REQUIREMENT = "ansible>=12,<13"
+REQUIREMENT = "ansible>=15,<16"
 PLAYBOOK = settings.SOURCE / "ansible/roll.yml"
 
 
@@ -41,7 +42,7 @@ def ensure_installed() -> None:
         return
     say(f"installing {REQUIREMENT} into {ENVIRONMENT}")
     run(["rm", "-rf", ENVIRONMENT])
-    run(["/usr/bin/python3", "-m", "venv", ENVIRONMENT])
+    run([sys.executable, "-m", "venv", ENVIRONMENT])
     retry("pip", lambda: run([ENVIRONMENT / "bin/pip", "install", "--quiet", REQUIREMENT]))
     COMPLETE.write_text(REQUIREMENT, encoding="ascii")
 

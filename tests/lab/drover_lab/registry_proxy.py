@@ -17,7 +17,7 @@ MIRROR = "http://mirror.lab/cache"
 
 
 class _Handler(BaseHTTPRequestHandler):
-    server: "RegistryProxy"
+    server: RegistryProxy
 
     def log_message(self, *_: object) -> None:
         pass

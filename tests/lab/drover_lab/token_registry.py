@@ -22,7 +22,7 @@ PAGE_SIZE = 2
 
 
 class _Handler(BaseHTTPRequestHandler):
-    server: "TokenRegistry"
+    server: TokenRegistry
     # The Engine tries TLS first, and falls back only if the refusal has a status line.
     default_request_version = "HTTP/1.0"
 

@@ -46,7 +46,7 @@ class Terminal:
     def _screen(self) -> str:
         return last_screen(re.sub(r"\x1b\[[\d;]*m", "", self._written.decode(errors="replace")))
 
-    def answer(self, prompt: str, keys: str) -> "Terminal":
+    def answer(self, prompt: str, keys: str) -> Terminal:
         while prompt.encode() not in self._written[self._answered:]:
             if not self._read():
                 raise LabError(f"the command ended without {prompt!r}:\n{self._screen()}")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """record.py URL FOLDER: has a fresh lab cluster answer what controller/opensearch asks, and keeps the answers.
 
 Makes indexes of each kind (hidden, closed, without replicas, with allocation settings), a repository and a snapshot
