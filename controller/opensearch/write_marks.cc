@@ -50,7 +50,8 @@ StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint chec
       const std::string number = std::to_string(shard);
       rollout::ShardMark& own = mark.shards.emplace_back();
       own.term = Unsigned(At(index, {"primary_terms", number.c_str()}));
-      const nlohmann::json& primary = PrimaryOf(stats, {name, shard});
+      const ShardOfIndex which{name, shard};
+      const nlohmann::json& primary = PrimaryOf(stats, which);
       const nlohmann::json& reached = At(primary, {"seq_no", field});
       if (!reached.is_number()) continue;
       own.operations = static_cast<uint64_t>(std::max<int64_t>(Integer(reached) + 1, 0));
