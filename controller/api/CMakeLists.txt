@@ -1,7 +1,7 @@
 # The controller's structs as messages of the control services.
 drover_room(drover_convert
   SOURCES
-    advice/actions.cc advice/confirmation.cc advice/costs.cc advice/next_steps.cc
+    advice/actions.cc advice/confirmation.cc advice/costs.cc advice/next_steps.cc advice/offer.cc
     convert/common.cc convert/next_commands.cc
     convert/drain.cc
     convert/host.cc

@@ -1,13 +1,13 @@
 #include "controller/api/advice/actions.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/api/advice/confirmation.h"
 #include "controller/api/advice/costs.h"
+#include "controller/api/advice/offer.h"
 #include "controller/model/restart_command.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/drain_peers.h"
@@ -31,191 +31,7 @@ using rollout::PauseCause;
 using rollout::Phase;
 using rollout::PlannedMember;
 using rollout::Request;
-using rollout::RollbackMethod;
 using rollout::Rollout;
-
-pb::ActionKind KindOf(const rollout::Asked& asked) {
-  switch (asked.request) {
-    case Request::kPause:
-      return pb::ACTION_KIND_PAUSE;
-    case Request::kResume:
-      return asked.skip.empty() ? pb::ACTION_KIND_RESUME : pb::ACTION_KIND_SKIP;
-    case Request::kApprove:
-      return pb::ACTION_KIND_APPROVE;
-    case Request::kAbort:
-      return pb::ACTION_KIND_ABORT;
-    default:
-      return pb::ACTION_KIND_OTHER;
-  }
-}
-
-// "RolloutService/ResumeRollout"
-std::string CallOf(Request request) {
-  std::string word = Name(request);
-  word[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(word[0])));
-  return "RolloutService/" + word + "Rollout";
-}
-
-bool LacksAgent(const Rollout& rollout, const PlannedMember& node) {
-  return !HasEnded(rollout.phase) && std::ranges::count(rollout.lost_hosts, node.host) > 0;
-}
-
-// Actions of one rollout, in the order in which they are added.
-class Offer {
- public:
-  Offer(const Rollout& rollout, const rollout::UpgradeHistory* history)
-      : rollout_(rollout), history_(history), id_(rollout.id.str()) {}
-
-  // Nothing where the engine would refuse it.
-  void Ask(const rollout::Asked& asked, const std::string& text, const std::string& cost = "",
-           const std::string& member = "") {
-    if (!rollout::CanAsk(rollout_, asked).ok()) return;
-    const bool retries = PauseCauseOf(rollout_) == PauseCause::kFailure;
-    pb::Action action = MakeAction(PurposeOfRequest(KindOf(asked), retries), text,
-                                   printed::Request(Name(asked.request), id_), cost);
-    action.set_kind(KindOf(asked));
-    action.set_call(CallOf(asked.request));
-    action.set_member(asked.skip.empty() ? member : asked.skip);
-    if (!asked.skip.empty())
-      action.set_command(action.command() + " " + ShellOption("--skip", asked.skip));
-    SetConfirmation(rollout_, &actions_.emplace_back(action));
-  }
-
-  void Add(pb::ActionPurpose purpose, const std::string& text, const std::string& command,
-           const std::string& cost = "") {
-    actions_.push_back(MakeAction(purpose, text, command, cost));
-  }
-  void Show() {
-    Add(pb::ACTION_PURPOSE_SHOW, "Shows the state of each node.", "drover rollout show " + id_);
-  }
-  void Watch() {
-    Add(pb::ACTION_PURPOSE_WATCH, "Follows its progress.", "drover rollout watch " + id_);
-  }
-  void Events() {
-    Add(pb::ACTION_PURPOSE_LIST_EVENTS, "Lists its events.", "drover events --rollout " + id_);
-  }
-
-  void Revert() {
-    if (!rollout::IsRevertible(rollout_) || !HasAgents(/*of_all=*/true)) return;
-    if (history_ != nullptr &&
-        !rollout::FindRollbackToRevert(rollout_.id, history_->rollouts()).ok())
-      return;
-    const std::string& first = rollout_.plan->undo->first_attempt;
-    Add(pb::ACTION_PURPOSE_REVERT,
-        "Returns to the data and version from before " +
-            (first.empty() ? "this rollback" : "rollback " + first) + ".",
-        printed::Revert(id_), CostOfRevert(rollout_));
-  }
-
-  void Close() {
-    Add(pb::ACTION_PURPOSE_FIX_CLUSTER_FILE,
-        "If the cluster's endpoints or credentials have changed: correct its file.",
-        "drover cluster apply FILE");
-    Add(pb::ACTION_PURPOSE_CLOSE,
-        "If it cannot finish: ends it, and lists what is left to do by hand.", printed::Close(id_));
-  }
-
-  // A repair that kept the version can be rolled back too, but only `drover repair` advises that.
-  bool CanRollBack() const { return rollout_.plan->ChangesVersion() && Choose(id_).has_value(); }
-  bool CanRebuild() const { return Choose(id_) == RollbackMethod::kReplicas; }
-
-  void RollBack() {
-    RollBack("Rolls back to " + rollout_.plan->from_version +
-                 "; shows what would be lost, and asks for confirmation.",
-             id_, 0, pb::ACTION_KIND_ROLL_BACK);
-  }
-
-  // For a rollback that has left the cluster down between two versions.
-  void RollBackToSnapshot() {
-    const rollout::Plan& plan = *rollout_.plan;
-    if (!plan.undo || plan.snapshot.empty() || !MustGoOnOrBack(rollout_)) return;
-    RollBack("Rolls back to the snapshot; it is restored into a new cluster.", plan.undo->rollout,
-             3, pb::ACTION_KIND_ROLL_BACK);
-  }
-
-  void RollBack(const std::string& text, const std::string& id, int wanted = 0,
-                pb::ActionKind kind = pb::ACTION_KIND_OTHER) {
-    const std::optional<RollbackMethod> method = Choose(id, wanted);
-    if (!method) return;
-    const Rollout* upgrade = Known(id);
-    Add(pb::ACTION_PURPOSE_ROLL_BACK, text,
-        printed::RollbackOf(id) + (wanted == 0 ? "" : " --tier " + std::to_string(wanted)),
-        CostOfRollback(upgrade == nullptr ? rollout_ : *upgrade, *method));
-    actions_.back().set_kind(kind);
-  }
-
-  // After an automatic revert.
-  void RollBackAtAnyPrice() {
-    const std::optional<rollout::Undo>& undo = rollout_.plan->undo;
-    if (!undo || !undo->failed || !Choose(undo->rollout)) return;
-    if (undo->failed->losses.empty())
-      return RollBack("To try again, after your fix.", undo->rollout);
-    Add(pb::ACTION_PURPOSE_ROLL_BACK, "To go back without them.", undo->failed->command);
-  }
-
-  // When a repair cannot start the version that an upgrade has installed.
-  void RollBackLastUpgrade() {
-    const std::string& id = rollout_.plan->last_upgrade;
-    // That rollback may be what has aborted the repair.
-    if (id.empty() || CanRollBack() || (rollout_.phase == Phase::kAborted && Known(id) == nullptr))
-      return;
-    // A failed operation, such as a start without a service that the node needs, is not the
-    // version's fault.
-    if (std::ranges::any_of(rollout_.members, [](const MemberState& node) {
-          return node.failure && node.failure->cause == health::Cause::kNone;
-        }))
-      return;
-    RollBack("Rolls back the last upgrade; shows what would be lost, and asks for confirmation.",
-             id);
-  }
-
-  // Whether a later rollout has upgraded all nodes.
-  bool IsSuperseded() const {
-    return history_ != nullptr &&
-           std::ranges::any_of(history_->ChangesAfter(id_), [](const Rollout* later) {
-             return later->phase == Phase::kSucceeded && later->plan->others.empty();
-           });
-  }
-
-  std::vector<pb::Action> Take() { return std::move(actions_); }
-
- private:
-  const Rollout* Known(const std::string& id) const {
-    return history_ == nullptr ? nullptr : history_->Find(id);
-  }
-
-  // No value if there is no such rollback.
-  std::optional<RollbackMethod> Choose(const std::string& id, int wanted = 0) const {
-    if (id != id_ && Known(id) == nullptr) {
-      if (!HasAgents(/*of_all=*/true)) return std::nullopt;
-      return wanted == 0 ? RollbackMethod::kUnknown : static_cast<RollbackMethod>(wanted);
-    }
-    const auto choice = Known(id) != nullptr
-                            ? ChooseRollback(*history_, id, wanted)
-                            : ChooseRollback(rollout::UpgradeHistory({rollout_}), id, wanted);
-    if (!choice.ok() || choice->method == RollbackMethod::kNothingToReplace) return std::nullopt;
-    const bool may_rebuild =
-        choice->method == RollbackMethod::kReplicas || choice->method == RollbackMethod::kUnknown;
-    if (!HasAgents(/*of_all=*/id != id_ || !may_rebuild)) return std::nullopt;
-    // This rollout has changed the cluster since that one observed its shards.
-    return id != id_ && may_rebuild ? RollbackMethod::kUnknown : choice->method;
-  }
-
-  // Of the upgraded nodes, or of all. A rollback's check B1 blocks without them.
-  bool HasAgents(bool of_all) const {
-    for (size_t i = 0; i < std::min(rollout_.members.size(), rollout_.plan->members.size()); ++i) {
-      const PlannedMember& node = rollout_.plan->members[i];
-      const bool is_changed = of_all || rollout_.members[i].NewImageRan();
-      if (is_changed && LacksAgent(rollout_, node) && !rollout_.WasRemoved(node)) return false;
-    }
-    return true;
-  }
-
-  const Rollout& rollout_;
-  const rollout::UpgradeHistory* history_;  // may be null
-  const std::string id_;
-  std::vector<pb::Action> actions_;
-};
 
 // Members and companions that the rollout is paused at.
 std::vector<const PlannedMember*> FailedOf(const Rollout& rollout) {
