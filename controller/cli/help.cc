@@ -97,7 +97,7 @@ std::string ShortHelp(const std::string& command) {
       {"drover status", {"Show health, and what to do next.", "[CLUSTER]", kPasswordOption}},
       {"drover rollback",
        {"Go back to the previous version. It first shows any data that would be lost.", "CLUSTER",
-        asking + "  --keep-writes         Then copy back what was written since the backup\n" +
+        asking + "  --accept-loss         Go back even if some writes cannot be kept\n" +
             kContinueOption + kPasswordOption}},
       {"drover repair",
        {"Find out why a node is down, and start it on a version that works.", "CLUSTER",

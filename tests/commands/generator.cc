@@ -86,6 +86,14 @@ class Generator {
     if (sequence_.seed % 20 == 3) steps.insert(steps.begin(), Step{"backup"});
     if (sequence_.seed % 20 == 5)
       steps.insert(steps.begin(), {Step{"stop " + Node()}, Step{"drover repair shop --yes"}});
+    if (sequence_.seed % 25 == 9) {
+      steps.insert(steps.begin(),
+                   {{"drover upgrade shop --to 2.19.4 --strategy full" + Confirmed()},
+                    {"drover rollback shop --yes", {"interrupt after 1 starts"}},
+                    {"drover rollout pause shop"},
+                    {"wait"},
+                    {"drover status"}});
+    }
     if (sequence_.seed % 10 == 4) Add("stop " + Node());
     if (sequence_.seed % 3 == 0) Add("recommended");
   }

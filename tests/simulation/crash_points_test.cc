@@ -139,6 +139,27 @@ TEST(CrashPoints, OfARollbackByColdCopies) { EveryPointOf(UndisturbedRollback(2)
 
 TEST(CrashPoints, OfARollbackToAFreshCluster) { EveryPointOf(UndisturbedRollback(3)); }
 
+TEST(CrashPoints, OfARollbackThatIsReverted) {
+  for (const int tier : {2, 3}) {
+    Scenario scenario = UndisturbedRollback(tier);
+    scenario.seed = 54;  // the older version rejects a write
+    const Outcome pattern = Simulate(scenario);
+    for (const auto& [kind, count] :
+         {std::pair(FaultKind::kControllerDiesAfterCommit, pattern.commits),
+          std::pair(FaultKind::kControllerDiesBeforeAction, pattern.actions)}) {
+      for (int n = 1; n <= count; n += DROVER_SAMPLE_STEP) {
+        Scenario crashed = scenario;
+        crashed.faults.push_back({kind, {}, n, 0, {}});
+        const Outcome outcome = Simulate(crashed);
+        ASSERT_EQ(outcome.violation, "") << Report(crashed);
+        ASSERT_EQ(outcome.phase, rollout::Phase::kRolledBack) << Report(crashed);
+        ASSERT_EQ(outcome.members_at, std::vector<std::string>(3, kNewVersion)) << Report(crashed);
+      }
+    }
+    EXPECT_EQ(pattern.members_at, std::vector<std::string>(3, kNewVersion));
+  }
+}
+
 TEST(CrashPoints, OfARestart) { EveryPointOf(UndisturbedRestart()); }
 
 TEST(CrashPoints, OfTwoManagersWithCompanions) { EveryPointOf(TwoManagersWithCompanions()); }

@@ -58,7 +58,7 @@ void Simulation::PlanUndo() {
   auto request = rollout::UndoRequest(undone, scenario_.undo, world);
   if (!request.ok()) return promises_.Violated("no way back: " + request.status().ToString());
   request->accept_loss = scenario_.external_files || scenario_.seed % 7 == 3;
-  cluster_.rejects_copy = has_shipper && scenario_.seed % 5 == 2;
+  cluster_.rejects_copy = has_shipper && scenario_.seed % 5 == 4;
   const auto plan = rollout::MakeUndoPlan(PlanId(NextRolloutId()), *request, undone,
                                           SpecOf(scenario_), world, {});
   if (!plan.ok()) return promises_.Violated("no plan back: " + plan.status().ToString());

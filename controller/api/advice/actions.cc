@@ -143,6 +143,13 @@ bool LeftOldNodes(const Rollout& rollout) {
   return !rollout.membership.added_nodes.empty();
 }
 
+bool ReturnsToMixedVersions(const rollout::Plan& revert) {
+  return !revert.others.empty() ||
+         std::ranges::any_of(revert.members, [&revert](const PlannedMember& node) {
+           return revert.TargetOf(node) != revert.Target();
+         });
+}
+
 void AddFailed(const Rollout& rollout, Offer* offer) {
   if (HasLeftToRevert(rollout)) {
     return offer->Add(pb::ACTION_PURPOSE_WATCH, "Follows its revert.",
@@ -240,16 +247,16 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
       offer.Show();
       if (rollout.phase == Phase::kSucceeded && offer.CanRollBack()) offer.RollBack();
       offer.Revert();
-      offer.RollBackAtAnyPrice();
       if (rollout.writes.CanKeepMore()) {
         offer.Add(pb::ACTION_PURPOSE_KEEP_WRITES, "Copies the writes that it has set aside.",
                   printed::KeepWrites(rollout.plan->spec.name));
       }
       // The upgrade that is back had not reached these nodes.
-      if (rollout.plan->Reverts() && !rollout.plan->others.empty()) {
+      if (rollout.plan->Reverts() && ReturnsToMixedVersions(*rollout.plan)) {
         offer.Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
                   printed::Upgrade(rollout.plan->spec.name, rollout.plan->Target()));
       }
+      offer.RollBackAtAnyPrice();
       break;
     case Phase::kPlanned:
       offer.Add(pb::ACTION_PURPOSE_CONTINUE, "Starts it.", "drover apply " + rollout.id.str());

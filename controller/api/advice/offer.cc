@@ -1,5 +1,7 @@
 #include "controller/api/advice/offer.h"
 
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <cctype>
 
@@ -129,7 +131,10 @@ void Offer::RollBack(const std::string& text, const std::string& id, int wanted,
 void Offer::RollBackAtAnyPrice() {
   const std::optional<rollout::Undo>& undo = rollout_.plan->undo;
   if (!undo || !undo->failed || !Choose(undo->rollout)) return;
-  if (undo->failed->losses.empty()) return RollBack("To try again, after your fix.", undo->rollout);
+  const char* again = "To try again, after your fix.";
+  if (undo->failed->losses.empty()) return RollBack(again, undo->rollout);
+  Add(pb::ACTION_PURPOSE_RETRY, again,
+      absl::StrReplaceAll(undo->failed->command, {{" --accept-loss", ""}}));
   Add(pb::ACTION_PURPOSE_ROLL_BACK, "To go back without them.", undo->failed->command);
 }
 

@@ -1,5 +1,7 @@
 #include "controller/jobs/kept_writes/cluster_objects.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <array>
 #include <map>
@@ -89,10 +91,17 @@ class ObjectMatcher {
     Status sent = ChangeDefinition(live_, method, kind.path + opensearch::Escape(name), body);
     if (sent.ok() || sent.code() == StatusCode::kUnavailable) return sent;
     // The reason can quote the definition, and that can hold secrets.
+    // The rest of the answer may quote a secret.
+    std::string unknown;
+    RE2::PartialMatch(
+        Message(sent),
+        R"(((?:unknown (?:setting|parameter)|No handler for type|No processor type exists with name) \[[\w.]+\]))",
+        &unknown);
     refused_[kind.name + (" " + name)] = sent.code() == StatusCode::kPermissionDenied
                                              ? "Drover's user may not change it"
                                              : std::string("the older version has rejected ") +
-                                                   (body.is_null() ? "its deletion" : "it");
+                                                   (body.is_null() ? "its deletion" : "it") +
+                                                   (unknown.empty() ? "" : ": " + unknown);
     return OkStatus();
   }
 

@@ -82,6 +82,7 @@ void OnObservedForRevert(Engine& e, const Observed& seen) {
   e.Say("rollback.reverting",
         "The rollback has failed. Reverting it, so that " + e.plan().from_version + " serves again",
         kOwnSlot, {{"revert", revert}});
+  e.r().outcome = {"rollout " + revert + " reverts it to " + e.plan().from_version};
   e.Enter(Phase::kFailed);
 }
 

@@ -147,7 +147,12 @@ bool StartsClosed(const Rollout& rollout) {
 }
 
 bool IsClosed(const Rollout& rollout) {
-  return std::ranges::any_of(rollout.members, &MemberState::closed);
+  const Plan& plan = *rollout.plan;
+  if (!plan.Reverts()) return std::ranges::any_of(rollout.members, &MemberState::closed);
+  // It loses nothing only if its rollback has opened no node.
+  return plan.StopsAll() && !plan.undo->lossy &&
+         std::ranges::none_of(rollout.members,
+                              [](const MemberState& one) { return one.node.renewed(); });
 }
 
 bool MayHaveServed(const Rollout& rollback, const World& world) {
@@ -164,6 +169,9 @@ bool MayHaveServed(const Rollout& rollback, const World& world) {
 
 std::string DescribeClosing(const Rollout& rollout) {
   if (!IsClosed(rollout)) return "";
+  if (rollout.plan->Reverts())
+    return "search is down: the nodes are stopped or closed to clients until the revert starts "
+           "them";
   if (!rollout.plan->undo)
     return "search is down: the nodes are closed to clients until their repositories are read-only";
   return "search is down: the nodes are closed to clients until the rollback has given them their "

@@ -20,6 +20,7 @@ namespace {
 constexpr size_t kMostNamedInCopy = 20;
 // A cautious figure for one node with two cores.
 constexpr uint64_t kCopiedPerSecond = 10'000;
+constexpr char kBetweenAttempts[] = "what clients wrote between the attempts at the rollback";
 constexpr Millis kLongCopy = std::chrono::minutes(5);
 
 bool HasOtherDocuments(const std::string& name, const IndexMarks& now, const WriteMarks& before) {
@@ -139,6 +140,9 @@ void PlanCopy(const World& world, bool has_outdated_backup, Plan* plan) {
   } else if (undo.CopiesWrites() && !world.contents.marks.is_read) {
     text += "; cluster settings, plugins' indexes and Dashboards' objects return to the backup";
   }
+  if (undo.CopiesWrites() && !world.cluster_error.empty())
+    text +=
+        "; the cluster does not answer, so the rollback goes on even if some writes cannot be kept";
   undo.loss = text + undo.loss;
 }
 
@@ -160,8 +164,7 @@ std::string CommandAtAnyPrice(const Plan& rollback) {
 }
 
 Loss LossBetweenAttempts(const RolloutId& rollback) {
-  return {"", "what clients wrote between the attempts at the rollback is only in the leftover " +
-                  RetainedName(rollback)};
+  return {"", std::string(kBetweenAttempts) + " is only in the leftover " + RetainedName(rollback)};
 }
 
 CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world) {
@@ -169,8 +172,7 @@ CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World&
   const Undo& undo = *plan.undo;
   const bool needs_all = undo.goal == WritesGoal::kKeepAll;
   std::vector<Loss> losses = preview.losses;
-  if (needs_all && undo.attempt_has_served)
-    losses.push_back(LossBetweenAttempts(RolloutId(plan.id.str())));
+  if (needs_all && undo.attempt_has_served) losses.push_back({"", kBetweenAttempts});
   std::string evidence;
   if (!preview.obstacle.empty()) {
     const uint64_t count = OperationsToCopy(undo, world.contents.marks).value_or(0);

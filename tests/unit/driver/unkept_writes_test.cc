@@ -55,7 +55,7 @@ TEST_F(WritesFromEventsTest, TheyWaitUntilACopyOfThisRollbackIsComplete) {
 TEST_F(WritesFromEventsTest, NothingIsReadBeyondARollbackOfThisRelease) {
   auto plan = std::make_shared<rollout::Plan>(*rollback_.plan);
   plan->id = PlanId("b2");
-  plan->undo.emplace().keeps_writes = true;
+  plan->undo.emplace().goal = rollout::WritesGoal::kKeepIfAny;
   ASSERT_TRUE(store_->SavePlan(*plan).ok());
   rollout::Rollout later = rollout::NewRollout(plan, rollout::testing::kStart);
   later.phase = rollout::Phase::kRolledBack;

@@ -140,6 +140,7 @@ std::map<std::string, Sample> MemberSamplesOfUndo() {
       {"COPY (sets aside)", UndoingUntil(3, Changes())},
       {"THAW (metadata)",
        UndoingUntil(3, [](const Harness& h) { return Awaits<RestoreMetadata>(h); })},
+      {"THAW (settings)", UndoingUntil(3, [](const Harness& h) { return Awaits<PutSettings>(h); })},
       {"THAW (copies)", UndoingUntil(3, [](const Harness& h) { return Awaits<CopyWrites>(h); })},
       {"THAW (copied)", UndoingUntil(3,
                                      [](const Harness& h) {

@@ -27,6 +27,12 @@ World Told(World world);
 
 // The plan that undoes the harness's rollout as its world is now; `tier` 0: the best.
 StatusOr<Plan> UndoOf(const Harness& undone, int tier = 0, bool discard_writes = false);
+// As with --accept-loss: it pauses after a failure, instead of being reverted.
+inline Plan AcceptingLoss(Plan plan) {
+  plan.request.accept_loss = true;
+  plan.undo->goal = std::min(plan.undo->goal, WritesGoal::kKeepMost);
+  return plan;
+}
 inline StatusOr<Plan> DiscardOf(const Harness& undone, int tier = 0) {
   return UndoOf(undone, tier, true);
 }

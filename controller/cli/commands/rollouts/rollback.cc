@@ -201,8 +201,9 @@ void AddRollBack(ArgParser& app, Command& selected) {
   AddName(sub, "name", args->id, "CLUSTER", "Cluster name");
   AddRollBackOptions(sub, *args);
   AddContinue(sub, args->may_continue);
-  sub->add_flag("--keep-writes", args->keep_writes,
-                "After a rollback, copy the writes that it has not kept into the open cluster");
+  sub->add_flag(
+      "--keep-writes", args->keep_writes,
+      "Merge the writes that a rollback has not kept. After a new upgrade, it rolls that back");
   OnRun(sub, selected, args, &RollBackLastUpgrade);
   Declare(sub, selected, {.path = local::PathUse::kHistory});
 }

@@ -174,7 +174,8 @@ std::string LabelOfAction(const v1::Action& action, const v1::Rollout& rollout) 
   if (purpose == v1::ACTION_PURPOSE_ROLL_BACK && rollout.repair()) return "To undo the upgrade";
   // That would be the log of the old container, which runs again.
   if (purpose == v1::ACTION_PURPOSE_READ_LOG && rollout.returned_to_service()) return "";
-  const bool follows_failure = purpose == v1::ACTION_PURPOSE_ROLL_BACK && rollout.automatic();
+  const bool follows_failure = rollout.automatic() && (purpose == v1::ACTION_PURPOSE_ROLL_BACK ||
+                                                       purpose == v1::ACTION_PURPOSE_RETRY);
   if (kLabels.contains(purpose) && !follows_failure) return kLabels.at(purpose);
   // The first sentence of any other action is its label.
   return Sanitize(action.text().substr(0, (action.text() + " ").find(". ")));

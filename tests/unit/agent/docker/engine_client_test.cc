@@ -357,7 +357,7 @@ TEST(EngineSocketPath, ReadsDockerHost) {
 std::string TarEntry(const std::string& name, char type, const std::string& contents = "") {
   std::string header(512, '\0');
   header.replace(0, name.size(), name);
-  char size[12];
+  char size[24];
   snprintf(size, sizeof(size), "%011zo", contents.size());
   header.replace(124, 11, size);
   header[156] = type;

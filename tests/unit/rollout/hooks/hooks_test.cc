@@ -92,7 +92,7 @@ class HooksTest : public ::testing::Test {
 
 TEST_F(HooksTest, APausedRollbackKeepsEmptyNodesOutOfTheLoadBalancer) {
   Start();
-  Harness back = testing::Back(h_, WithHooks(*testing::UndoOf(h_, 3)));
+  Harness back = testing::Back(h_, WithHooks(testing::AcceptingLoss(*testing::UndoOf(h_, 3))));
   HookHosts hosts(back);
   back.override = [&, answer = back.override](const Outstanding& o) -> std::optional<EventBody> {
     if (std::holds_alternative<RestoreSnapshot>(o.action)) return CallEnded{o.id, "disk full"};

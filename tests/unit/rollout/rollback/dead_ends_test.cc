@@ -30,7 +30,7 @@ Harness Finished(Harness h) {
 
 // A tier 3 rollback that has paused, because the old image exits on the empty volumes.
 Harness FailedRollback(const Harness& upgrade) {
-  Harness h = Back(upgrade, *UndoOf(upgrade, 3));
+  Harness h = Back(upgrade, AcceptingLoss(*UndoOf(upgrade, 3)));
   for (auto& [name, member] : h.members) member.boot = Harness::Member::Boot::kCrashes;
   h.Ask(Request::kStart);
   h.Run([&h] { return h.rollout().phase == Phase::kPaused; });
@@ -75,7 +75,7 @@ TEST(RevertTest, Issue32EachNodeReturnsToItsDataAndVersion) {
 
 TEST(RevertTest, CountsWhatWasWrittenSinceARollbackFromVolumeBackups) {
   Harness upgrade = Finished(FullStop());
-  const Harness rollback = Finished(Back(upgrade, *UndoOf(upgrade, 2)));
+  const Harness rollback = Finished(Back(upgrade, *DiscardOf(upgrade, 2)));
   auto& operations = upgrade.world.cluster.indices.front().operations;
   operations = operations.value_or(0) + 3;
   const Harness h = Finished(RevertOf(rollback, upgrade));

@@ -118,6 +118,7 @@ TEST_F(FailedRollbackTest, AnAbortOfTierOneFinishesTheMoveAndStartsTheNode) {
 }
 
 TEST_F(FailedRollbackTest, StartsNothingIfAnyDataMayHaveMoved) {
+  discards_ = true;  // otherwise it is reverted
   for (const Harness& h : {Failed(2, FailMoves(false)), Failed(2, FailMoves(true, "h2"))}) {
     EXPECT_EQ(Running(h), 0);
     EXPECT_FALSE(CanAsk(h.rollout(), Request::kAbort).ok());

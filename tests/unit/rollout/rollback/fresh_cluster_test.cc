@@ -117,7 +117,7 @@ TEST_F(FreshClusterTest, AMissingAdminCertificateBlocksOnceWithTheCommands) {
 }
 
 TEST_F(FreshClusterTest, NodesAreNotDoneWhileTheLastGroupWaitsForSecurity) {
-  Harness h = Back(undone, PlanBack());
+  Harness h = Back(undone, testing::AcceptingLoss(PlanBack()));
   h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
     const auto* order = std::get_if<RestoreSnapshot>(&o.action);
     if (order == nullptr || !order->rest) return std::nullopt;
@@ -351,7 +351,7 @@ TEST_F(FreshClusterTest, ARollbackThatTheFirstReleaseHasLeftLiftsItsHoldAndNames
 
 TEST_F(FreshClusterTest, ARefusalThatLastsIsSaidOnceAndNotAtEachTry) {
   int refusals = 0;
-  Harness h = Back(undone, PlanBack());
+  Harness h = Back(undone, testing::AcceptingLoss(PlanBack()));
   h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
     if (!std::holds_alternative<RestoreSnapshot>(o.action)) return std::nullopt;
     ++refusals;
@@ -395,7 +395,7 @@ TEST_F(FreshClusterTest, OnceTheNodesAreEmptyTheNextAttemptRestoresTheSnapshotTo
 // Somebody has made an index in the new cluster: an operator takes it away and resumes.
 TEST_F(FreshClusterTest, ARefusedRestorePausesAndGoesOnAfterAResume) {
   bool refused = true;
-  Harness h = Back(undone, PlanBack());
+  Harness h = Back(undone, testing::AcceptingLoss(PlanBack()));
   h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
     if (!refused || !std::holds_alternative<RestoreSnapshot>(o.action)) return std::nullopt;
     h.Advance(Millis(60'000));

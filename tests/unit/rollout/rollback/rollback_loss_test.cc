@@ -46,23 +46,20 @@ TEST(LossTest, FewerDocumentsAreExplainedByTheOperationsOfClients) {
               HasSubstr("998 documents, 1000 before: clients have made 3 writes or deletions"));
 }
 
-TEST(LossTest, MarksCannotShowThatAnOutdatedBackupHasEveryWrite) {
+TEST(LossTest, AClusterWithoutWritesStartsClosedToo) {
   Harness undone = FullStop();
   SetOperationsOnLogs(1000, 1000, &undone);
   undone.Run();
-  EXPECT_FALSE(testing::UndoOf(undone).value().undo.value_or(Undo()).has_writes);
-  undone.mutable_rollout().backups.NodeMayHaveRun();
-  EXPECT_TRUE(testing::UndoOf(undone).value().undo.value_or(Undo()).has_writes);
+  EXPECT_TRUE(testing::UndoOf(undone).value().undo.value_or(Undo()).CopiesWrites());
 }
 
-TEST(LossTest, AppendedDocumentsDoNotLengthenTheDowntime) {
+TEST(LossTest, AppendedDocumentsLengthenTheDowntime) {
   Harness undone = FullStop();
   SetOperationsOnLogs(1000, 1000, &undone);
   undone.Run();
-  SetOperationsOnLogs(1'001'000, 1000, &undone);
-  const Millis with_updates = testing::UndoOf(undone).value().expected;
+  const Millis without = testing::UndoOf(undone).value().expected;
   SetOperationsOnLogs(1'001'000, 1'001'000, &undone);
-  EXPECT_EQ(with_updates - testing::UndoOf(undone).value().expected, std::chrono::seconds(100));
+  EXPECT_EQ(testing::UndoOf(undone).value().expected - without, std::chrono::seconds(100));
 }
 
 TEST(LossTest, AWriteAfterThePlanMakesItStale) {

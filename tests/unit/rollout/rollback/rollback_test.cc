@@ -358,7 +358,7 @@ TEST(RollbackTest, TierThreeBlocksWhereNoClusterWouldForm) {
 TEST(RollbackTest, AMemberThatWasChangedNeverStartsTheNewImageAgain) {
   Harness undone = FullStop();
   undone.Run();
-  const auto plan = UndoOf(undone);
+  const auto plan = testing::DiscardOf(undone);
   ASSERT_TRUE(plan.ok());
   Harness h = Back(undone, *plan);
   h.members["os-2"].boot = Boot::kCrashes;
