@@ -90,8 +90,9 @@ class Generator {
       steps.insert(steps.begin(),
                    {{"drover upgrade shop --to 2.19.4 --strategy full" + Confirmed()},
                     {"drover rollback shop --yes", {"interrupt after 1 starts"}},
-                    {"drover rollout pause shop"},
+                    {"lose os-1"},
                     {"wait"},
+                    {"heal"},
                     {"drover status"}});
     }
     if (sequence_.seed % 10 == 4) Add("stop " + Node());
