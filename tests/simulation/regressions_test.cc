@@ -402,5 +402,20 @@ TEST(Regression, TheOperatorStartsANodeWhoseReturnARestoredControllerDoesNotKnow
     RestoredBackup at=25181)");
 }
 
+TEST(Regression, ARevertThatIsRefusedWhileTheNodesAreClosed) {
+  ExpectNoViolation(R"(
+    seed=7310924 members=5 max_unavailable=2 undo=2 allocation_was_set full_stop hooks
+    RepliesLost at=9720 lasts=10151
+    ComposeFails host=4 at=23390 lasts=108716)");
+}
+
+TEST(Regression, ARevertThatPausesWhileTheNodesAreClosed) {
+  ExpectNoViolation(R"(
+    seed=679 members=5 max_unavailable=2 undo=3 full_stop hooks
+    MessagesLate host=2 at=20255 lasts=47718
+    NodeEndsAtBoot host=4 at=5582
+    HostReboots at=37036 lasts=114879)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -15,6 +15,7 @@
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/trial/trial_starts.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -30,8 +31,8 @@ void Refuse(Engine& e, Refused refused, const World& world, const std::string& r
   // A rollback has taken over what the rollout that it undoes still owes. A cluster that is down
   // takes nothing back, so that no end is reached there: it goes on once what refused it is mended.
   const bool down = !world.cluster_error.empty();
-  if (down && ((e.plan().undo && e.plan().StopsAll()) || OwesAnything(e))) {
-    if (!IsOwnFault(world.cluster_fault)) NoteWhoIsDown(e, world);
+  if (IsClosed(e.r()) || (down && ((e.plan().undo && e.plan().StopsAll()) || OwesAnything(e)))) {
+    if (down && !IsOwnFault(world.cluster_fault)) NoteWhoIsDown(e, world);
     e.r().resume_phase = Phase::kChecking;
     return Pause(e, reason);
   }
