@@ -417,5 +417,13 @@ TEST(Regression, ARevertThatPausesWhileTheNodesAreClosed) {
     HostReboots at=37036 lasts=114879)");
 }
 
+TEST(Regression, APauseWhileOneNodeOfABatchHasFailedAndAnotherDoesNotJoin) {
+  ExpectNoViolation(R"(
+    seed=7352416 members=5 max_unavailable=2 managers=2 restart clients hooks
+    NodeNeverJoins host=2 at=1512
+    Pause at=24726
+    NodeHangs host=4)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

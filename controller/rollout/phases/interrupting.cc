@@ -59,18 +59,21 @@ int NodeDownWithoutAgent(const Engine& e) {
   return found;
 }
 
-void PauseWithoutAgent(Engine& e, int i) {
-  // A node of the same batch that has failed on another host can still return.
+// Before a pause in the middle of a batch. Its nodes that have failed can still return.
+bool ReturnsFailedNodes(Engine& e) {
   const auto may_return = [&e](int other) {
     const auto& failure = e.member(other).failure;
     return failure && failure->aftermath == Aftermath::kSettled && !e.Lost(e.planned(other).host);
   };
   const auto has_failed = [&e](int other) { return e.member(other).failure.has_value(); };
   const std::vector<int> batch = e.Batch();
-  if (const auto failed = std::ranges::count_if(batch, has_failed);
-      e.r().phase == Phase::kRolling && !e.plan().StopsAll() && failed > 0 &&
-      failed == std::ranges::count_if(batch, may_return) && AdvanceReturn(e) == Flow::kWait)
-    return;
+  const auto failed = std::ranges::count_if(batch, has_failed);
+  return e.r().phase == Phase::kRolling && !e.plan().StopsAll() && failed > 0 &&
+         failed == std::ranges::count_if(batch, may_return) && AdvanceReturn(e) == Flow::kWait;
+}
+
+void PauseWithoutAgent(Engine& e, int i) {
+  if (ReturnsFailedNodes(e)) return;
   const PlannedMember& planned = e.planned(i);
   e.r().resume_phase = Phase::kRolling;
   Pause(e, planned.name + " is down, and the agent of " + planned.host +
@@ -116,6 +119,7 @@ void InterruptWaits(Engine& e) {
   if (HasHold(e.r(), PauseCause::kOperator)) {
     const std::optional<Time> at = WhenPauseInterrupts(e);
     if (at && *at <= e.now()) {
+      if (ReturnsFailedNodes(e)) return;
       // A snapshot that has begun runs on in the cluster, and a resume follows it again.
       if (phase == Phase::kSnapshotting && !e.r().snapshot.state.empty()) e.Drop(kOwnSlot);
       e.r().resume_phase = phase;
