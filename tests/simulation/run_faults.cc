@@ -91,7 +91,7 @@ bool Simulation::CopiesStore() {
   copy_ = std::move(*opened);
   rollout::Rollout state = first_.rollout();
   copy_->NextEpoch(first_.epoch()).status().IgnoreError();
-  copy_->SavePlan(*plan_).IgnoreError();
+  copy_->SavePlan(*state.plan).IgnoreError();
   copy_->Commit(&state, schedule_.now(), {}, nullptr).IgnoreError();
   return true;
 }
