@@ -165,7 +165,10 @@ void Promises::CheckLook(const rollout::Rollout& committed, const rollout::Outst
   const bool of_the_roll = member < committed.members.size() &&
                            committed.members[member].step == rollout::MemberStep::kStop;
   if (!of_the_roll || IsDown(committed, action.member)) return;
-  stops_of_the_roll_.insert(action.id);
+  // A node in a restart loop may join just after the observation that has found it down.
+  if (std::ranges::count(observed_nodes_, committed.plan->members[member].name,
+                         &rollout::NodeView::name) > 0)
+    stops_of_the_roll_.insert(action.id);
   const auto [it, first] = look_of_stop_.try_emplace(action.member, observed_at_);
   if (!first && it->second == observed_at_) {
     Violated("3: " + action.id.str() + " rests on the look of an earlier stop");

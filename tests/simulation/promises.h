@@ -45,7 +45,10 @@ class Promises {
   // allocation.
   void OnIndexCreated(bool can_protect);
   // A controller reads the whole cluster.
-  void OnObserved() { observed_at_ = schedule_.now(); }
+  void OnObserved() {
+    observed_at_ = schedule_.now();
+    observed_nodes_ = cluster_.Nodes();
+  }
   // The answer reaches the controller. A look that timed out tells it nothing.
   void OnElectedSeen(const std::string& name) {
     elected_ = name;
@@ -143,6 +146,7 @@ class Promises {
   Time restoring_since_{};
   std::optional<FirstStop> first_stop_;
   std::optional<Time> disturbed_at_, first_index_at_;
+  std::vector<rollout::NodeView> observed_nodes_;
   Time observed_at_{}, flushed_at_{}, manager_seen_at_{};
   std::string elected_;  // at the newest look
   std::map<OperationId, int> acted_;
