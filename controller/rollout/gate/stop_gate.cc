@@ -157,6 +157,10 @@ std::optional<Version> CurrentVersion(const StopGate& gate, int i) {
       ParseVersion(service->node->version) > ParseVersion(plan.Target()))
     return ParseVersion(service->node->version);
   if (service == nullptr || !service->container) return std::nullopt;
+  // The repair has read the data. A rollback may have restored it below this container.
+  if (plan.request.repair && !planned.image_id.empty() &&
+      service->container->image_id == planned.image_id)
+    return std::nullopt;
   const std::string& image = service->container->image;
   const auto tag = ParseVersionTag(image);
   if (!tag || image == planned.from_image || image == planned.to_image) return std::nullopt;
