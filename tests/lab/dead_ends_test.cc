@@ -129,12 +129,10 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
        std::filesystem::recursive_directory_iterator(LabHome() + "/snap/" + name())) {
     if (file.path().filename().string().starts_with("__")) std::filesystem::resize_file(file, 10);
   }
-  EXPECT_THAT(Expect(5, {"rollout", "rollback", name(), "--yes"}),
-              HasSubstr("drover rollout revert"));
+  EXPECT_THAT(Expect(4, {"rollout", "rollback", name(), "--yes"}),
+              AllOf(HasSubstr("gave up restoring"), HasSubstr("It has 200 documents"),
+                    ::testing::Not(HasSubstr("resume"))));
   Expect(0, {"rollback", name(), "--tier", "3", "--plan"});
-  EXPECT_THAT(
-      Expect(0, {"rollout", "revert", name(), "--yes"}),
-      AllOf(HasSubstr("It has 200 documents"), ::testing::Not(HasSubstr("automatic upgrades"))));
   EXPECT_EQ(Call("GET", "/"), upgraded);
   EXPECT_EQ(Call("GET", "/seed-*/_count")["count"], 200);
 }

@@ -9,6 +9,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/snapshots/write_hold.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/writes/automatic_revert.h"
 
 namespace drover::rollout {
 namespace {
@@ -203,8 +204,10 @@ bool OnFreshClusterObserved(Engine& e, const World& world) {
           ? why
           : shard + "the snapshot may be damaged, or no node may hold the shard";
   e.r().resume_phase = Phase::kRolling;
+  const std::string reason = "the cluster gave up restoring " + cause;
+  if (BeginsRevert(e, reason)) return true;
   Pause(e,
-        "the cluster gave up restoring " + cause +
+        reason +
             (can_repeat ? ""
                         : ". After a fix: " + printed::Rollback(e.plan().spec.name) + " --tier 3") +
             ". To continue without index " + lost->index +
