@@ -76,6 +76,9 @@ bool NeedsOwner(const Owner& owner, const Sequence& sequence) {
     });
   }
   if (sequence.goal != "rollback") return false;
+  // Between two attempts, only the owner can have let clients in.
+  if (says("between the attempts") && says("--accept-loss") && IsChangedByHand(sequence))
+    return true;
   // Older backups lack what the version in between has written.
   if ((says("Drover has not upgraded") || says("Drover did not upgrade")) &&
       IsChangedByHand(sequence))
