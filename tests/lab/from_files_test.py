@@ -233,7 +233,8 @@ class BuiltImage(Project):
         self.deploys_once("--to", NEW, "--waive", "P47", "--reason", "the build can be repeated")
         self.assertIn("does not contain OpenSearch", self.drover("rollout", "rollback", NAME, "--yes", expect=REFUSED).text)
         self.build(OLD)
-        self.drover("rollout", "rollback", NAME, "--accept-loss", "--yes")
+        # That build has deleted the only image that could read the newer data.
+        self.assertIn("cannot be read", self.drover("rollout", "rollback", NAME, "--accept-loss", "--yes", expect=10).text)
         self.expect_node(OLD)
 
     def test_with_a_versioned_name(self):

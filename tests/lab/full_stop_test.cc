@@ -14,6 +14,7 @@ using testing::HasSubstr;
 
 constexpr char kNoLoss[] =
     "no loss of documents in open indexes: no client has written since the stop";
+constexpr char kKeepsAll[] = "keeps every write";
 
 class FullStopTest : public WayBackTest {
  protected:
@@ -27,9 +28,10 @@ class FullStopTest : public WayBackTest {
 
     const Outcome plan = Drover({"rollout", "rollback", id_, "--plan"});
     EXPECT_EQ(plan.exit_code, 0) << plan.err;
-    EXPECT_THAT(plan.Text(), HasSubstr(std::string("Restores the volume backup Data ") + kNoLoss));
-    EXPECT_THAT(RollBack(), AllOf(HasSubstr(kNoLoss), HasSubstr("ROLLED_BACK")));
-    ExpectBack(from, 2);
+    EXPECT_THAT(plan.Text(),
+                HasSubstr(std::string("Restores the volume backup Data ") + kKeepsAll));
+    EXPECT_THAT(RollBack(), AllOf(HasSubstr(kKeepsAll), HasSubstr("ROLLED_BACK")));
+    ExpectBack(from, 3);
   }
 };
 
@@ -51,7 +53,7 @@ TEST_F(LongFullStopTest, ComesBackFromAnImageThatDoesNotBoot) {
   EXPECT_NE(abort.exit_code, 0);
   EXPECT_THAT(abort.Text(), HasSubstr("between two versions"));
 
-  EXPECT_THAT(RollBack(), HasSubstr(kNoLoss));
+  EXPECT_THAT(RollBack(), HasSubstr(kKeepsAll));
   EXPECT_EQ(Drover({"rollout", "show", id_, "-o", "json"}).Json()["state"],
             "ROLLOUT_STATE_ABORTED");
   ExpectKept({.version = "2.17.1",
@@ -112,7 +114,7 @@ TEST_F(LongFullStopTest, AControllerFromAnOlderBackupGoesOn) {
   EXPECT_EQ(AwaitEnd(id_), 0);
   EXPECT_THAT(Show(), AllOf(HasSubstr("from volume backups"), HasSubstr(kNoLoss)));
   EXPECT_THAT(RollBack(), HasSubstr("ROLLED_BACK"));
-  ExpectBack("2.17.1", 2);
+  ExpectBack("2.17.1", 3);
 }
 
 std::vector<std::string> StepsOfAll() {

@@ -137,7 +137,7 @@ TEST_F(LongRollbackTest, TierThreeAfterItsEnd) {
   EXPECT_THAT(RollBack({"--discard-writes"}), HasSubstr("ROLLED_BACK"));
   // The clients wrote before the snapshot alone: each of their documents is back.
   ExpectStreamAndClosedIndex();
-  ExpectBack("2.17.1", 2);
+  ExpectBack("2.17.1", 3);
   ExpectLeftoversRemovedByName();
 }
 
