@@ -83,6 +83,13 @@ Status CanSkip(const Rollout& rollout, const std::string& name) {
     return FailedPrecondition(name + " cannot be skipped: it has not failed");
   }
   const MemberState& m = rollout.members[static_cast<size_t>(i)];
+  if (m.closed && !m.failure && m.step >= MemberStep::kJoined &&
+      std::ranges::count(rollout.lost_hosts, rollout.plan->members[static_cast<size_t>(i)].host) ==
+          0) {
+    return FailedPrecondition(name +
+                              " cannot be skipped: it would stay closed to clients. To open it: " +
+                              printed::Resume(rollout.id.str()));
+  }
   if (rollout.resume_phase == Phase::kRolling && !m.skipped && m.step != MemberStep::kDone &&
       (m.failure || rollout.plan->members[static_cast<size_t>(i)].batch == rollout.batch)) {
     return OkStatus();
