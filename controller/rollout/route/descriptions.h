@@ -9,6 +9,13 @@
 
 namespace drover::rollout {
 
+constexpr char kEmptied[] =
+    "A rollback has emptied the cluster, and has not restored the snapshot. Decide which data it "
+    "gets.";
+constexpr char kWritesNotCopied[] =
+    " It has replaced the data, and has not copied the writes since the backup. Decide which data "
+    "to use.";
+
 // "os-1 is stopped; os-2 has exited with code 1. "
 std::string DescribeStates(const std::vector<const NodeSituation*>& nodes);
 

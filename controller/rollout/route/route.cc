@@ -122,10 +122,6 @@ class Router {
   }
 
  private:
-  static constexpr char kEmptied[] =
-      "A rollback has emptied the cluster, and has not restored the snapshot. Decide which data it "
-      "gets.";
-
   [[nodiscard]] Nodes Where(const std::function<bool(const NodeSituation&)>& matches) const {
     Nodes nodes;
     for (const NodeSituation& node : s_.nodes) {
@@ -278,6 +274,7 @@ class Router {
   }
 
   [[nodiscard]] Route Abort() const {
+    if (OwesOpeningOrCopy(*open_)) return Decide(DescribeOpen() + kWritesNotCopied, OpenId());
     return WithConsent({.step = RouteStep::kAbort,
                         .text = DescribeOpen() + " No node needs another image, so Drover ends it.",
                         .is_preliminary = true});
