@@ -1,9 +1,8 @@
 #include "controller/api/advice/offer.h"
 
-#include <absl/strings/str_replace.h>
-
 #include <algorithm>
 #include <cctype>
+#include <string_view>
 
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
@@ -133,8 +132,10 @@ void Offer::RollBackAtAnyPrice() {
   if (!undo || !undo->failed || !Choose(undo->rollout)) return;
   const char* again = "To try again, after your fix.";
   if (undo->failed->losses.empty()) return RollBack(again, undo->rollout);
-  Add(pb::ACTION_PURPOSE_RETRY, again,
-      absl::StrReplaceAll(undo->failed->command, {{" --accept-loss", ""}}));
+  constexpr std::string_view kOption = " --accept-loss";
+  std::string whole = undo->failed->command;
+  whole.erase(std::min(whole.find(kOption), whole.size()), kOption.size());
+  Add(pb::ACTION_PURPOSE_RETRY, again, whole);
   Add(pb::ACTION_PURPOSE_ROLL_BACK, "To go back without them.", undo->failed->command);
 }
 

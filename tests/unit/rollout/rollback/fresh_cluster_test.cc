@@ -281,7 +281,7 @@ TEST_F(FreshClusterTest, SearchableSnapshotsWithoutARepositoryAreNamedInThePlan)
 
 // It never comes by itself: the restore has failed at once, and five tries were never made.
 TEST_F(FreshClusterTest, APrimaryThatIsGivenUpIsRestoredAgainAndThenPausesWithTheReason) {
-  Harness h = Back(undone, PlanBack());
+  Harness h = Back(undone, testing::AcceptingLoss(PlanBack()));
   h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
     if (h.restored.empty()) return std::nullopt;
     if (std::holds_alternative<AwaitHealth>(o.action)) {
