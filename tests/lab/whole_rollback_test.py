@@ -28,7 +28,7 @@ from safeguards_test import HOME, PROBLEMS, REFUSED
 from single_host_test import BIN, HOST, NEW, OLD
 
 FAILED = 4
-BETWEEN = "2.19.1"
+OLDEST = "2.17.1"
 # Before 3.3, no version accepts it.
 NEWER_MAPPINGS = {"dynamic": "false_allow_templates"}
 
@@ -200,14 +200,14 @@ class LongOneNodeTest(WholeCase):
 
 class LongThreeHostsTest(WholeCase):
     def test_back_twice(self) -> None:
-        self.start_cluster(3, OLD)
-        self.upgrade_to(BETWEEN, "--strategy", "full")
+        self.start_cluster(3, OLDEST)
+        self.upgrade_to(OLD, "--strategy", "full")
         first = json.loads(drover.cli("rollout", "show", NAME, "-o", "json").stdout)["id"]
         self.upgrade_to(NEW, "--strategy", "full")
         with self.client.running():
             self.assertIn(EVERY_WRITE, self.finish(self.roll_back("--tier", "3"), 0))
             self.assertIn(EVERY_WRITE, self.drover("rollout", "rollback", first, *ROLLBACK))
-        self.assert_version(OLD)
+        self.assert_version(OLDEST)
         assert_exact(self, self.client)
 
     def test_a_damaged_node_and_writes_that_need_a_replica(self) -> None:
@@ -270,4 +270,4 @@ class LongReleasedTest(WholeCase):
 
 
 if __name__ == "__main__":
-    main(BETWEEN, THREE)
+    main(OLDEST, THREE)
