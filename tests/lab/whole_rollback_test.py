@@ -25,7 +25,7 @@ from drover_lab.three_nodes import NAME, PATIENCE, Command, place
 from health_test import main
 from rehearsal_test import THREE
 from safeguards_test import HOME, PROBLEMS, REFUSED
-from single_host_test import BIN, HOST, NEW, OLD
+from single_host_test import BIN, HOST, NEW, OLD, PAUSED
 
 FAILED = 4
 OLDEST = "2.17.1"
@@ -240,13 +240,31 @@ class LongReleasedTest(WholeCase):
         drover.start_agent(HOST)
         drover.await_connected([HOST])
 
-    def pause_and_update(self, appended: int, output: str) -> None:
+    def roll_back_with_the_release(self, appended: int, output: str) -> Command:
         self.start_one()
         self.use_programs(os.environ["DROVER_RELEASED_BIN"])
         self.upgrade()
         self.append("logs", appended)
         command = self.roll_back()
         self.await_output(command, output)
+        return command
+
+    def update_and_continue(self, appended: int) -> None:
+        self.use_programs(BIN)
+        self.assertIn(EVERY_WRITE, self.finish(self.roll_back("--continue"), 0))
+        self.assert_open()
+        self.assertEqual(self.count("logs"), appended)
+
+    def test_paused_while_closed(self) -> None:
+        command = self.roll_back_with_the_release(100_000, COPYING)
+        [closed] = closed_containers()
+        hosts.docker(HOST, "stop", closed)
+        self.assertIn("closed to clients", self.finish(command, PAUSED))
+        self.update_and_continue(100_000)
+
+    def test_paused_while_filling_an_index(self) -> None:
+        command = self.roll_back_with_the_release(600_000, "while search is up")
+
         # Otherwise the copy could end before the pause takes effect.
         def freezes_the_copy() -> bool:
             nodes = hosts.docker(HOST, "ps", "-q", "--filter", "name=drover-rehearsal-").split()
@@ -254,19 +272,8 @@ class LongReleasedTest(WholeCase):
         wait_until("the temporary node", freezes_the_copy, PATIENCE)
         self.drover("rollout", "pause", NAME)
         self.assertIn("is paused", self.finish(command, None))
-        self.was_closed = bool(closed_containers())
-        self.use_programs(BIN)
-        self.assertIn(EVERY_WRITE, self.finish(self.roll_back("--continue"), 0))
-        self.assert_open()
-        self.assertEqual(self.count("logs"), appended)
-
-    def test_paused_while_closed(self) -> None:
-        self.pause_and_update(240_000, COPYING)
-        self.assertTrue(self.was_closed)
-
-    def test_paused_while_filling_an_index(self) -> None:
-        self.pause_and_update(600_000, "while search is up")
-        self.assertFalse(self.was_closed)
+        self.assertEqual(closed_containers(), [])
+        self.update_and_continue(600_000)
 
 
 if __name__ == "__main__":
