@@ -34,9 +34,8 @@ def _messages() -> dict:
     pool = descriptor_pool.DescriptorPool()
     for file in described.file:
         pool.Add(file)
-    factory = message_factory.MessageFactory(pool)
     package = [pool.FindFileByName(name).message_types_by_name for name in files]
-    return {name: factory.GetPrototype(kind) for messages in package for name, kind in messages.items()}
+    return {name: message_factory.GetMessageClass(kind) for messages in package for name, kind in messages.items()}
 
 
 class Controller(grpc.GenericRpcHandler):
