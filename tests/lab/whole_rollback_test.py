@@ -259,7 +259,7 @@ class LongReleasedTest(WholeCase):
         command = self.roll_back_with_the_release(100_000, COPYING)
         [closed] = closed_containers()
         hosts.docker(HOST, "stop", closed)
-        self.assertIn("closed to clients", self.finish(command, PAUSED))
+        self.assertIn("during the copy of the writes", self.finish(command, PAUSED))
         self.update_and_continue(100_000)
 
     def test_paused_while_filling_an_index(self) -> None:
