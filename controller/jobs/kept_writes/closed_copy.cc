@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
@@ -385,9 +386,24 @@ class ClosedCopier {
     return ChangeDefinition(live_, "POST", "/" + Escape(name) + "/_refresh");
   }
 
+  // The statistics lack a shard that is just moving to another node.
+  Status ReadSettledCounts() {
+    const auto differs = [this](const std::string& name) {
+      const uint64_t count = DocumentsOf(name, present_);
+      return !IsSystemIndex(name, retained_->marks.indexes.at(name)) && !failed_.contains(name) &&
+             DocumentsOf(name, *retained_).value_or(count) != count;
+    };
+    for (int left = 4;; --left) {
+      DROVER_RETURN_IF_ERROR(ReadLive());
+      if (left == 0 || std::ranges::none_of(retained_->indexes | std::views::keys, differs))
+        return OkStatus();
+      DROVER_RETURN_IF_ERROR(run_.GoOn(Millis(1'000)));
+    }
+  }
+
   // Nothing else lets the cluster open, or the ending say that every write was kept.
   Status Compare() {
-    DROVER_RETURN_IF_ERROR(ReadLive());
+    DROVER_RETURN_IF_ERROR(ReadSettledCounts());
     for (const auto& [name, index] : retained_->indexes) {
       if (IsSystemIndex(name, retained_->marks.indexes.at(name))) continue;
       const bool is_named = results_.contains(name) && !results_[name].reason().empty();

@@ -370,6 +370,27 @@ TEST(FailedCopyTest, OneNodeOfTwoSufficesOnlyIfTheOtherWasDown) {
   }
 }
 
+// The statistics lack a shard that moves to another node meanwhile.
+TEST(FailedCopyTest, ACountThatDiffersIsReadAgain) {
+  int reads = 0;
+  const auto losses = [&reads](int first_empty, int empty_answers) {
+    Rollback rollback;
+    reads = 0;
+    rollback.live->intercept =
+        [&](const opensearch::WireRequest& request) -> std::optional<WireAnswer> {
+      if (!request.path.contains("docs.count") || ++reads < first_empty ||
+          reads >= first_empty + empty_answers)
+        return std::nullopt;
+      return WireAnswer{200, "{}"};
+    };
+    return rollback.Run();
+  };
+  ASSERT_THAT(losses(0, 0), IsEmpty());
+  const int comparison = reads;
+  EXPECT_THAT(losses(comparison, 1), IsEmpty());
+  EXPECT_FALSE(losses(comparison, 100).empty());
+}
+
 TEST(FailedCopyTest, AMergeCopiesAMissingIndexAndForgetsNoOtherLoss) {
   Rollback rollback(SampleBackup());
   rollback.live->data.Delete("quiet");
