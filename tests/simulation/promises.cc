@@ -166,7 +166,8 @@ void Promises::CheckLook(const rollout::Rollout& committed, const rollout::Outst
                            committed.members[member].step == rollout::MemberStep::kStop;
   if (!of_the_roll || IsDown(committed, action.member)) return;
   // A node in a restart loop may join just after the observation that has found it down.
-  if (std::ranges::count(observed_nodes_, committed.plan->members[member].name,
+  if (committed.plan == nullptr ||
+      std::ranges::count(observed_nodes_, committed.plan->members[member].name,
                          &rollout::NodeView::name) > 0)
     stops_of_the_roll_.insert(action.id);
   const auto [it, first] = look_of_stop_.try_emplace(action.member, observed_at_);
@@ -365,7 +366,8 @@ void Promises::OnVolumeOpened(const std::string& member, const std::string& befo
 }
 
 void Promises::OnCommitted(const rollout::Rollout& rollout) {
-  if (rollout.plan->undo && rollout.plan->StopsAll() && rollout.plan->Target() != wanted_version_)
+  if (rollout.plan != nullptr && rollout.plan->undo && rollout.plan->StopsAll() &&
+      rollout.plan->Target() != wanted_version_)
     OnNextRollout(rollout.plan->Target());  // an automatic revert
   hooks_.OnCommitted(rollout);
   CheckWaits(rollout);
