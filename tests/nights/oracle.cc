@@ -44,9 +44,10 @@ void Oracle::CheckExit(const Result& result) {
     Require(result.exit != 9, "exit: the command was still waiting after 12 hours");
     Require(result.last_line.starts_with("failed: ") && result.last_line.size() > 30,
             "exit: no reason");
-    Require(
-        stopped_at_ > 0 || !fleet_.world.registry_answers || newest <= rejected_ || had_obstacle_,
-        "progress: the run failed without a cause");
+    const bool lost_its_snapshot = has_rebooted_ && result.last_line.contains("ended as PARTIAL");
+    Require(stopped_at_ > 0 || !fleet_.world.registry_answers || newest <= rejected_ ||
+                had_obstacle_ || lost_its_snapshot,
+            "progress: the run failed without a cause");
     return;
   }
   Require(fleet_.world.registry_answers, "exit: 0 without the registry");

@@ -12,6 +12,8 @@ class Oracle {
   // stopped, or 0.
   Oracle(const Fleet& all, int stopped_at);
 
+  void NoteReboot() { has_rebooted_ = true; }
+
   // Each begins with its rule: exit, image, trial, return, watch, loss, memory, progress or disk.
   std::vector<std::string> Violations(const Result& result);
 
@@ -29,7 +31,7 @@ class Oracle {
   const Fleet& fleet_;
   std::map<std::string, NodeBefore> nodes_before_;  // by host
   std::map<std::string, size_t> upgrades_before_;   // by site
-  bool had_obstacle_ = false;
+  bool had_obstacle_ = false, has_rebooted_ = false;
   int stopped_at_;
   int rejected_ = 0;
   std::vector<std::string> violations_;

@@ -40,7 +40,7 @@ class Year {
     for (int night = 1; night <= 365; ++night) {
       Day();
       Oracle oracle(fleet_, stopped_at_);
-      const Result result = Night();
+      const Result result = Night(oracle);
       ++exits[result.exit];
       if (!options_.is_fleet || result.exit != 5) {
         stopped_at_ = 0;
@@ -131,14 +131,17 @@ class Year {
   }
 
   // The timer also runs after a boot.
-  Result Night() {
+  Result Night(Oracle& oracle) {
     if (OneIn(5)) {
       const bool reboots = OneIn(2);
       Result first = drover_.DroverFor(
           std::chrono::seconds(random_() % (600 * fleet_.sites.size())), command_);
       if (first.exit != 9) return first;
       log_ += reboots ? "reboot\n" : "killed\n";
-      if (reboots) drover_.Reboot();
+      if (reboots) {
+        drover_.Reboot();
+        oracle.NoteReboot();
+      }
     }
     return drover_.Drover(command_);
   }
