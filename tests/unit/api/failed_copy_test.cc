@@ -378,9 +378,9 @@ TEST(FailedCopyTest, ACountThatDiffersIsReadAgain) {
     reads = 0;
     rollback.live->intercept =
         [&](const opensearch::WireRequest& request) -> std::optional<WireAnswer> {
-      if (!request.path.contains("docs.count") || ++reads < first_empty ||
-          reads >= first_empty + empty_answers)
-        return std::nullopt;
+      if (!request.path.contains("docs.count")) return std::nullopt;
+      ++reads;
+      if (reads < first_empty || reads >= first_empty + empty_answers) return std::nullopt;
       return WireAnswer{200, "{}"};
     };
     return rollback.Run();
