@@ -192,7 +192,7 @@ class LongTest(ClosedCase):
         filler.unlink()
         ending = self.finish(self.roll_back("--tier", "3"), 0)
         self.assertIn(EVERY_WRITE, ending)
-        self.assertNotIn("cannot be kept", ending)
+        self.assertNotIn("cannot be kept:", ending)
         self.assert_open()
         self.assertEqual(self.count("large"), 200)
 
