@@ -224,6 +224,7 @@ Status KeptVolumes::Advance(const VolumePlace& place, KeptRecord* record,
 StatusOr<KeptVolumes::Kept> KeptVolumes::SetAside(const VolumePlace& place,
                                                   const std::string& source,
                                                   const StillStopped& still_stopped) {
+  DROVER_RETURN_IF_ERROR(CheckNotMovedBack(place));
   DROVER_ASSIGN_OR_RETURN(std::optional<KeptRecord> record, LoadMoved(place));
   if (!record) {
     record.emplace();
@@ -276,6 +277,7 @@ StatusOr<KeptRecord> KeptVolumes::StageAnew(const VolumePlace& place, const std:
 StatusOr<KeptVolumes::Kept> KeptVolumes::Restore(
     const VolumePlace& place, const std::string& source, const std::string& copy_name,
     const ColdCopies& copies, const CopyOptions& options, const StillStopped& still_stopped) {
+  DROVER_RETURN_IF_ERROR(CheckNotMovedBack(place));
   DROVER_ASSIGN_OR_RETURN(std::optional<KeptRecord> record, LoadMoved(place));
   if (record) DROVER_RETURN_IF_ERROR(CheckBefore(*record, place, source, copy_name));
   if (record) DROVER_RETURN_IF_ERROR(Advance(place, &*record, still_stopped));
@@ -345,6 +347,19 @@ StatusOr<KeptVolumes::Kept> KeptVolumes::Find(const VolumePlace& place) const {
 bool KeptVolumes::MayBeHalfMoved(const VolumePlace& place) const {
   const StatusOr<std::optional<KeptRecord>> record = LoadMoved(place);
   return !record.ok() || (*record && (*record)->state != KeptState::kKept);
+}
+
+bool KeptVolumes::WasMovedBack(const VolumePlace& place) const {
+  const StatusOr<Kept> kept = Find(place);
+  std::error_code error;
+  return kept.ok() && !fs::exists(kept->path, error) && !error;
+}
+
+Status KeptVolumes::CheckNotMovedBack(const VolumePlace& place) const {
+  if (!WasMovedBack(place)) return OkStatus();
+  return FailedPrecondition("the data that was retained as " + place.name +
+                            " has been moved back or removed since, so this rollback was probably "
+                            "reverted; nothing was moved. Abort it");
 }
 
 bool KeptVolumes::MayHaveMoved(const VolumePlace& place) const {

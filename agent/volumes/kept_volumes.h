@@ -70,6 +70,8 @@ class KeptVolumes {
   bool MayBeHalfMoved(const VolumePlace& place) const;
   // False only if it is certain that nothing was set aside under that name.
   bool MayHaveMoved(const VolumePlace& place) const;
+  // What was set aside under that name is no longer there. SetAside and Restore then refuse it.
+  bool WasMovedBack(const VolumePlace& place) const;
 
   // What is still there.
   std::vector<Listed> List() const;
@@ -85,6 +87,7 @@ class KeptVolumes {
 
  private:
   StatusOr<std::optional<KeptRecord>> LoadMoved(const VolumePlace& place) const;
+  Status CheckNotMovedBack(const VolumePlace& place) const;
   Status CheckBefore(const KeptRecord& record, const VolumePlace& place, const std::string& source,
                      const std::string& restored) const;
   Status Begin(const std::string& source, const VolumePlace& place, KeptRecord* record) const;

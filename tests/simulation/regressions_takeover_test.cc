@@ -188,5 +188,11 @@ TEST(Regression, ARestoredControllerBlamesTheStoppedClusterManager) {
   EXPECT_THAT(history, testing::Each(testing::Not(testing::HasSubstr("did not join within"))));
 }
 
+TEST(Regression, ABackupFromBeforeAnAutomaticRevert) {
+  ExpectNoViolation(R"(
+    seed=7406669 undo=2 major full_stop watches
+    RestoredBackup at=1624)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -12,6 +12,13 @@ rollout::OperationEnd VolumeFailure(rollout::OperationErrorCode error, const std
   return end;
 }
 
+rollout::OperationEnd MovedBack() {
+  rollout::OperationEnd end =
+      VolumeFailure(rollout::OperationErrorCode::kComposeFailed, "its data was moved back");
+  end.nothing_moved = true;
+  return end;
+}
+
 rollout::OperationEnd VolumeInUse() {
   return VolumeFailure(rollout::OperationErrorCode::kComposeFailed, "the container is running");
 }
@@ -59,6 +66,7 @@ rollout::OperationEnd SimHost::Copy(const rollout::CopyVolume& copy) {
 rollout::OperationEnd SimHost::Restore(const rollout::RestoreVolume& restore) {
   if (running_) return VolumeInUse();
   const bool is_done = set_aside_.contains(restore.aside);
+  if (moved_back_.contains(restore.aside)) return MovedBack();
   const auto& source = retained_.contains(restore.name) ? retained_ : copies_;
   if (!is_done && !source.contains(restore.name))
     return VolumeFailure(rollout::OperationErrorCode::kComposeFailed, "no such copy");
@@ -71,7 +79,7 @@ rollout::OperationEnd SimHost::Restore(const rollout::RestoreVolume& restore) {
   if (!is_done) {
     SetAside(restore.aside);
     UseData(source.at(restore.name));
-    retained_.erase(restore.name);
+    if (retained_.erase(restore.name) > 0) moved_back_.insert(restore.name);
   }
   end.copy = "/copies/" + restore.name;
   end.aside = "/kept/" + restore.aside;
@@ -86,6 +94,7 @@ void SimHost::DeleteData() {
 
 rollout::OperationEnd SimHost::Empty(const rollout::SetAsideVolume& aside) {
   if (running_) return VolumeInUse();
+  if (moved_back_.contains(aside.name)) return MovedBack();
   if (!set_aside_.contains(aside.name)) {
     SetAside(aside.name);
     DeleteData();

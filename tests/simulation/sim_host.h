@@ -295,6 +295,7 @@ class SimHost {
   bool retired_ = false, damaged_ = false, reports_facts_ = false;
   bool owner_downgraded_ = false;    // the owner has started a version that is too old for the data
   std::set<std::string> set_aside_;  // what the volume held before
+  std::set<std::string> moved_back_;
   // The newest version that has opened the volume; empty: none, it is empty.
   std::string opened_by_ = kOldVersion;
 };

@@ -239,8 +239,8 @@ void Simulation::OperatorLooks() {
   if (scenario_.owner) OwnerActs();
   if (Ended()) return;
   if (calm_ && Active().rollout().phase == Phase::kPaused) {
-    // Between two clusters nothing can be aborted.
-    const bool resume = resumes_++ < kMaxResumes || scenario_.undo > 1;
+    // Between two clusters nothing can be aborted. A restored controller may have missed a revert.
+    const bool resume = resumes_++ < kMaxResumes || (scenario_.undo > 1 && !Restored());
     FollowSuggestion(!resume);
   }
   // Where nothing that can be elected runs and Drover does not know why: a controller that was

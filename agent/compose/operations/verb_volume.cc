@@ -131,7 +131,8 @@ bool VolumeOperations::HasMovedNothing(const v1::StartOperation& order) const {
   // The request may have been refused for one of these names.
   const VolumePlace place = PlaceOf(order);
   return IsProjectName(place.project) && IsServiceName(place.service) && IsVolumeName(place.name) &&
-         !parts_.retained->kept_volumes().MayHaveMoved(place);
+         (!parts_.retained->kept_volumes().MayHaveMoved(place) ||
+          parts_.retained->kept_volumes().WasMovedBack(place));
 }
 
 // What is half done is done by the same order again.

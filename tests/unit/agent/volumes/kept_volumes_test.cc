@@ -355,6 +355,10 @@ TEST_F(KeptVolumesTest, RetainedDataMovesBackAlsoAfterAnInterruption) {
     EXPECT_EQ(FolderSum(Kept("revert-3")), old_);
     EXPECT_EQ(kept_.List().size(), 1u);
   }
+  // A controller from an older backup does not know of the revert.
+  EXPECT_EQ(Restore().status().code(), StatusCode::kFailedPrecondition);
+  EXPECT_TRUE(kept_.WasMovedBack({"lab", "os1", "rollback-2"}));
+  EXPECT_EQ(Sum(), new_);
 }
 
 }  // namespace
