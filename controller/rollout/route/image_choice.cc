@@ -31,6 +31,19 @@ std::string WorkingImage(const Situation& s, const PlanRequest& request) {
   return "";
 }
 
+std::string ImageForNewest(const Situation& s) {
+  const auto has_suffix = [](const NodeSituation& node) {
+    const auto tag = ParseVersionTag(node.file_image);
+    return tag && !tag->suffix.empty();
+  };
+  const auto has_newest = [&s](const NodeSituation& node) {
+    const auto tag = ParseVersionTag(node.image);
+    return tag && tag->version == s.Newest() && !node.has_failed && !node.has_crashed;
+  };
+  const auto newest = std::ranges::find_if(s.nodes, has_newest);
+  return newest != s.nodes.end() && std::ranges::any_of(s.nodes, has_suffix) ? newest->image : "";
+}
+
 std::string Replacement(const Situation& s, const PlanRequest& request,
                         const std::vector<const NodeSituation*>& down) {
   const std::optional<Version> wanted = ParseVersion(request.to_version);

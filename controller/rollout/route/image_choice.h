@@ -16,6 +16,9 @@ bool HasFailedOnUpgrade(const Situation& s, const NodeSituation& node);
 // means another: a tag such as 2.19.4-s3, or a build that the owner has fixed.
 std::string WorkingImage(const Situation& s, const PlanRequest& request);
 
+// The image of a node with the newest version, if the version alone cannot replace some tag.
+std::string ImageForNewest(const Situation& s);
+
 // The image of the request, if nodes that are down need it. Otherwise they start on their own
 // version, so that the upgrade gets its checks and its backup.
 std::string Replacement(const Situation& s, const PlanRequest& request,

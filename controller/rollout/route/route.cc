@@ -225,7 +225,7 @@ class Router {
       return std::nullopt;  // for P8
     PlanRequest instead = request_;
     instead.to_version = newest;
-    instead.image.clear();
+    instead.image = ImageForNewest(s_);
     Route route = Decide(text);
     route.choices = {instead};
     return route;
