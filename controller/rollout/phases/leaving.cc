@@ -207,6 +207,7 @@ void OnRestoringObserved(Engine& e, const World& world) {
   if (ApplyEvidence(e, world)) return;
   NoteMembership(e, world);
   NoteWayBack(e, world);
+  if (e.r().writes.HasClosedStart()) NoteOpenedNodes(e, world);
   if (!world.cluster_error.empty()) {
     if (++e.r().attempts < kMaxAttempts) {
       e.WaitFor(kOwnSlot, "the cluster: " + world.cluster_error, std::nullopt,
