@@ -170,6 +170,7 @@ std::optional<Ending> ReadEnding(const std::string& output) {
       {"\nBacked up", Rule::kBackup},
       {"\nSearch is up, on ", Rule::kRepair},
       {"This plan has already run,", Rule::kNothingToDo},
+      {" runs what its Compose files name", Rule::kNothingToDo},
       {" already runs ", Rule::kNothingToDo},
       {"; its last upgrade is already undone", Rule::kNothingToDo},
       {"Drover has not upgraded it", Rule::kNothingToDo},
