@@ -389,9 +389,8 @@ class ClosedCopier {
   // The statistics lack a shard that is just moving to another node.
   Status ReadSettledCounts() {
     const auto differs = [this](const std::string& name) {
-      const uint64_t count = DocumentsOf(name, present_);
       return !IsSystemIndex(name, retained_->marks.indexes.at(name)) && !failed_.contains(name) &&
-             DocumentsOf(name, *retained_).value_or(count) != count;
+             OtherCount(name, *retained_, present_);
     };
     for (int left = 4;; --left) {
       DROVER_RETURN_IF_ERROR(ReadLive());
@@ -407,17 +406,16 @@ class ClosedCopier {
     for (const auto& [name, index] : retained_->indexes) {
       if (IsSystemIndex(name, retained_->marks.indexes.at(name))) continue;
       const bool is_named = results_.contains(name) && !results_[name].reason().empty();
-      const uint64_t count = DocumentsOf(name, present_),
-                     wanted = DocumentsOf(name, *retained_).value_or(count);
+      const std::optional<uint64_t> had = OtherCount(name, *retained_, present_);
       if (!present_.indexes.contains(name)) {
-        NoteNotKept("it is missing", is_named ? 0 : wanted, !is_named, &results_[name]);
+        NoteNotKept("it is missing", is_named ? 0 : had.value_or(0), !is_named, &results_[name]);
         continue;
       }
       if (is_named) continue;
-      if (count != wanted) {
-        NoteNotKept(
-            "it has " + std::to_string(count) + " documents, and had " + std::to_string(wanted), 0,
-            true, &results_[name]);
+      if (had) {
+        NoteNotKept("it has " + std::to_string(DocumentsOf(name, present_)) +
+                        " documents, and had " + std::to_string(*had),
+                    0, true, &results_[name]);
       }
       if (const Indexes names = Differences(index, present_.indexes.at(name)); !names.empty())
         NoteNotKept("it differs in " + NearestInWords(names, ""), 0, false, &results_[name]);

@@ -158,6 +158,12 @@ std::optional<uint64_t> DocumentsOf(const std::string& index, const RetainedStat
   return count;
 }
 
+std::optional<uint64_t> OtherCount(const std::string& index, const RetainedState& retained,
+                                   const LiveState& live) {
+  const std::optional<uint64_t> had = DocumentsOf(index, retained);
+  return had == DocumentsOf(index, live) ? std::nullopt : had;
+}
+
 ClosedPlan PlanClosedCopy(const rollout::WriteMarks& backup, const RetainedState& retained,
                           const LiveState& live) {
   ClosedPlan plan;

@@ -48,6 +48,9 @@ bool IsOtherCluster(const rollout::WriteMarks& backup, const RetainedState& reta
 uint64_t DocumentsOf(const std::string& index, const LiveState& live);
 // No value if a shard has no copy.
 std::optional<uint64_t> DocumentsOf(const std::string& index, const RetainedState& retained);
+// How many documents it had, if it has another number now.
+std::optional<uint64_t> OtherCount(const std::string& index, const RetainedState& retained,
+                                   const LiveState& live);
 
 }  // namespace drover::jobs
 
