@@ -16,6 +16,8 @@ std::string Option(const std::string& name, const std::string& value) {
   return value.empty() ? "" : " " + ShellOption(name, value);
 }
 
+std::string AcceptingLoss(const std::string& rollback) { return rollback + " --accept-loss"; }
+
 std::string Waivers(const std::vector<std::string>& checks, const std::string& reason) {
   std::string options;
   for (const std::string& check : checks) options += Option("--waive", check);

@@ -12,6 +12,7 @@ namespace drover::printed {
 std::string Option(const std::string& name, const std::string& value);
 // " --waive P7 --waive P16 --reason 'text'"
 std::string Waivers(const std::vector<std::string>& checks, const std::string& reason);
+std::string AcceptingLoss(const std::string& rollback);
 
 std::string Upgrade(const std::string& cluster, const std::string& to = "",
                     const std::string& image = "");

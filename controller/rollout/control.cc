@@ -83,15 +83,14 @@ Status CanSkip(const Rollout& rollout, const std::string& name) {
     return FailedPrecondition(name + " cannot be skipped: it has not failed");
   }
   const MemberState& m = rollout.members[static_cast<size_t>(i)];
-  if (m.closed && !m.failure && m.step >= MemberStep::kJoined &&
-      std::ranges::count(rollout.lost_hosts, rollout.plan->members[static_cast<size_t>(i)].host) ==
-          0) {
+  const PlannedMember& node = rollout.plan->members[static_cast<size_t>(i)];
+  if (m.closed && !m.failure && m.step >= MemberStep::kJoined && !LacksAgent(rollout, node)) {
     return FailedPrecondition(name +
                               " cannot be skipped: it would stay closed to clients. To open it: " +
                               printed::Resume(rollout.id.str()));
   }
   if (rollout.resume_phase == Phase::kRolling && !m.skipped && m.step != MemberStep::kDone &&
-      (m.failure || rollout.plan->members[static_cast<size_t>(i)].batch == rollout.batch)) {
+      (m.failure || node.batch == rollout.batch)) {
     return OkStatus();
   }
   return FailedPrecondition(name + " cannot be skipped: it is not in the current batch");
@@ -255,6 +254,10 @@ void ReleaseHolds(Engine& e, const Asked& asked) {
 }
 
 }  // namespace
+
+bool LacksAgent(const Rollout& rollout, const PlannedMember& node) {
+  return !HasEnded(rollout.phase) && std::ranges::count(rollout.lost_hosts, node.host) > 0;
+}
 
 void Resume(Engine& e) {
   LeaveRestoring(e);

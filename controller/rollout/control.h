@@ -27,6 +27,9 @@ bool MustGoOnOrBack(const Rollout& rollout);
 // Whether a stop of a member was ever ordered.
 bool HasStopped(const Rollout& rollout);
 
+// Whether the rollout is open, and the agent of that node is not connected.
+bool LacksAgent(const Rollout& rollout, const PlannedMember& node);
+
 std::string Name(Request request);  // "pause"
 
 }  // namespace drover::rollout

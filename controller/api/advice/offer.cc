@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <string_view>
 
 #include "common/base/printed_commands.h"
 #include "common/base/quoting.h"
@@ -48,10 +47,6 @@ std::string CallOf(Request request) {
 }
 
 }  // namespace
-
-bool LacksAgent(const Rollout& rollout, const PlannedMember& node) {
-  return !HasEnded(rollout.phase) && std::ranges::count(rollout.lost_hosts, node.host) > 0;
-}
 
 void Offer::Ask(const rollout::Asked& asked, const std::string& text, const std::string& cost,
                 const std::string& member) {
@@ -132,11 +127,9 @@ void Offer::RollBackAtAnyPrice() {
   if (!undo || !undo->failed || !Choose(undo->rollout)) return;
   const char* again = "To try again, after your fix.";
   if (undo->failed->losses.empty()) return RollBack(again, undo->rollout);
-  constexpr std::string_view kOption = " --accept-loss";
-  std::string whole = undo->failed->command;
-  whole.erase(std::min(whole.find(kOption), whole.size()), kOption.size());
-  Add(pb::ACTION_PURPOSE_RETRY, again, whole);
-  Add(pb::ACTION_PURPOSE_ROLL_BACK, "To go back without them.", undo->failed->command);
+  Add(pb::ACTION_PURPOSE_RETRY, again, undo->failed->command);
+  Add(pb::ACTION_PURPOSE_ROLL_BACK, "To go back without them.",
+      printed::AcceptingLoss(undo->failed->command));
 }
 
 void Offer::RollBackLastUpgrade() {

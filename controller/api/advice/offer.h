@@ -12,8 +12,6 @@
 
 namespace drover::api {
 
-bool LacksAgent(const rollout::Rollout& rollout, const rollout::PlannedMember& node);
-
 // Actions of one rollout, in the order in which they are added.
 class Offer {
  public:

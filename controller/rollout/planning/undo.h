@@ -25,7 +25,7 @@ enum class WritesGoal {  // NOLINT(performance-enum-size)
 struct FailedRollback {
   std::string reason;
   std::vector<Loss> losses = {};
-  std::string command = {};  // that goes back nevertheless
+  std::string command = {};  // that repeats it
   std::optional<Time> down_since = std::nullopt;
   bool operator==(const FailedRollback&) const = default;
 };

@@ -37,7 +37,7 @@ StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string
                               "To finish it: " + again +
                               " --continue; if it cannot continue, restore the snapshot again, "
                               "which loses those writes: " +
-                              again + " --tier 3 --accept-loss");
+                              printed::AcceptingLoss(again + " --tier 3"));
   }
   if (wanted == 0) return 3;
   return FailedPrecondition("rollback " + attempt +

@@ -38,7 +38,7 @@ StatusOr<Plan> PlanAutomaticRevert(const Rollout& rollback, const UpgradeHistory
   CompleteRevert(*first, world, &plan, history.rollouts());
   Undo& undo = *plan.undo;
   if (undo.lossy) return FailedPrecondition("clients may have reached the older version");
-  undo.failed = {rollback.reason, rollback.writes.copy().losses, CommandAtAnyPrice(*rollback.plan),
+  undo.failed = {rollback.reason, rollback.writes.copy().losses, CommandToRepeat(*rollback.plan),
                  rollback.summary.downtime.value_or(Downtime()).from};
   plan.created_by = rollback.started_by;
   plan.request.unattended = false;

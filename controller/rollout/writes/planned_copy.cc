@@ -151,7 +151,7 @@ Millis ExpectedCopyTime(const Plan& plan, const World& world) {
                               kCopiedPerSecond);
 }
 
-std::string CommandAtAnyPrice(const Plan& rollback) {
+std::string CommandToRepeat(const Plan& rollback) {
   std::vector<std::string> checks;
   std::string reason;
   for (const Waiver& waiver : rollback.request.waivers) {
@@ -159,8 +159,7 @@ std::string CommandAtAnyPrice(const Plan& rollback) {
     reason = waiver.reason;
   }
   return printed::RollbackOf(rollback.undo->rollout) +
-         (rollback.undo->tier == 3 ? " --tier 3" : "") + " --accept-loss" +
-         printed::Waivers(checks, reason);
+         (rollback.undo->tier == 3 ? " --tier 3" : "") + printed::Waivers(checks, reason);
 }
 
 Loss LossBetweenAttempts(const RolloutId& rollback) {
@@ -181,15 +180,16 @@ CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World&
   } else if (!losses.empty()) {
     evidence = "cannot be kept: " + Joined(DescribeLosses(losses), "; ");
   } else if (const std::string why = WhyNoRevert(plan); needs_all && !why.empty()) {
-    return JudgeWrites(title, Block("Drover could not revert a failed copy, because " + why,
-                                    "to keep what it can then: " + CommandAtAnyPrice(plan)));
+    return JudgeWrites(
+        title, Block("Drover could not revert a failed copy, because " + why,
+                     "to keep what it can then: " + printed::AcceptingLoss(CommandToRepeat(plan))));
   } else {
     return JudgeWrites(title, Pass("nothing is known to prevent their copy"));
   }
   if (!needs_all)
     return JudgeWrites(title, Warn(evidence, "the rollback goes on; the retained data keeps them"));
-  Finding finding =
-      Block(evidence, "fix that; or to go back without them: " + CommandAtAnyPrice(plan));
+  Finding finding = Block(evidence, "fix that; or to go back without them: " +
+                                        printed::AcceptingLoss(CommandToRepeat(plan)));
   finding.needs_admin_certificate = preview.needs_admin_certificate;
   return JudgeWrites(title, finding);
 }

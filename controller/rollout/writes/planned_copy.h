@@ -41,8 +41,8 @@ std::vector<std::string> ChangedPluginIndexes(const WriteMarks& before, const Wr
 // which has the exceptions.
 void PlanCopy(const World& world, bool has_outdated_backup, Plan* plan);
 Millis ExpectedCopyTime(const Plan& plan, const World& world);
-// The same rollback with --accept-loss.
-std::string CommandAtAnyPrice(const Plan& rollback);
+// With its tier and its waivers.
+std::string CommandToRepeat(const Plan& rollback);
 Loss LossBetweenAttempts(const RolloutId& rollback);
 // B12.
 CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world);
