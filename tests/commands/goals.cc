@@ -116,7 +116,9 @@ void ReachGoal(Owner& owner, const Sequence& sequence) {
     owner.SendRequestsLeftByClose();
     owner.Type(command, [limit = Now() + 2h] { return Now() < limit; });
     if (NeedsOwner(owner, sequence)) return;
-    if (absl::StrContains(owner.last_result.output, " --keep-writes"))
+    // Only status says it after an ending that the owner has not watched.
+    if (absl::StrContains(owner.last_result.output + owner.drover.Drover(" status", nullptr).output,
+                          " --keep-writes"))
       owner.oracle.GiveUpRetained();
     if (const std::string chosen = EarlierRollback(owner); !chosen.empty())
       owner.Type(chosen + " --yes", [limit = Now() + 2h] { return Now() < limit; });
