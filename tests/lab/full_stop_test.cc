@@ -143,7 +143,7 @@ TEST_F(LongFullStopTest, TheControllerIsKilledAtEachStep) {
   for (const std::string& step : StepsOfAll()) KillControllerAt({{step, Step(step)}});
   KillControllerAt({{"FINISHING", State("FINISHING")}});
   EXPECT_EQ(AwaitEnd(back), 6);
-  ExpectBack("2.17.1", 2);
+  ExpectBack("2.17.1", 3);
 }
 
 }  // namespace

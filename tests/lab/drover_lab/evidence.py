@@ -18,6 +18,7 @@ from .shell import LabError, run, write_file
 from .specs import REPOSITORY, Spec
 
 FOLDER = LAB / "evidence"
+LONGEST_CASE = 1800
 
 
 def save(name: str) -> dict:
@@ -28,6 +29,10 @@ def save(name: str) -> dict:
     for host in spec.hosts:
         shutil.copytree(spec.folder(host), folder / "files" / host)
     before = {"at": time.time(), **_look(spec)}
+    # An Engine keeps only its last 256 events, and health checks fill those in minutes.
+    for host in spec.hosts:
+        argv = [DOCKER, *_events_between(name, before["at"], before["at"] + LONGEST_CASE)]
+        drover.spawn(argv, folder / f"events-{host}", hosts.environment(host))
     write_file(folder / "before.json", json.dumps(before, indent=1) + "\n")
     return before
 
@@ -118,11 +123,17 @@ def _container_id(spec: Spec, member) -> str:
                    "--filter", f"label=com.docker.compose.service={member.service}").strip()
 
 
+def _events_between(project: str, since: float, until: float) -> list:
+    return ["events", "--since", f"{since:.3f}", "--until", f"{until:.3f}", "--format", "{{json .}}",
+            "--filter", "type=container", "--filter", f"label=com.docker.compose.project={project}"]
+
+
 def engine_events(host: str, project: str, since: float) -> list:
     """What the host's Engine says of the containers of a Compose project since that time."""
-    out = _docker(host, "events", "--since", f"{since:.3f}", "--until", f"{time.time():.3f}", "--format", "{{json .}}",
-                  "--filter", "type=container", "--filter", f"label=com.docker.compose.project={project}")
-    events = [json.loads(line) for line in out.splitlines()]
+    recorded = FOLDER / project / f"events-{host}"
+    lines = (_bytes(recorded) or b"").decode().splitlines() + _docker(host, *_events_between(project, since, time.time())).splitlines()
+    events = [json.loads(line) for line in dict.fromkeys(lines) if line.startswith("{") and line.endswith("}")]
+    events = [e for e in events if e["timeNano"] / 1e9 >= since]
     return [{"action": e["Action"], "at": e["timeNano"] / 1e9, "container": e["Actor"]["ID"],
              "service": e["Actor"]["Attributes"].get("com.docker.compose.service", ""),
              "exit_code": e["Actor"]["Attributes"].get("exitCode")} for e in events]
