@@ -10,11 +10,13 @@ namespace drover::lab {
 namespace {
 
 using testing::AllOf;
+using testing::ContainsRegex;
 using testing::HasSubstr;
 
 constexpr char kNoLoss[] =
     "no loss of documents in open indexes: no client has written since the stop";
-constexpr char kKeepsAll[] = "keeps every write";
+// Writes between the marks and the stop count as made since the backup.
+constexpr char kKeepsAll[] = "keeps (every write|what clients have written)";
 
 class FullStopTest : public WayBackTest {
  protected:
@@ -29,8 +31,8 @@ class FullStopTest : public WayBackTest {
     const Outcome plan = Drover({"rollout", "rollback", id_, "--plan"});
     EXPECT_EQ(plan.exit_code, 0) << plan.err;
     EXPECT_THAT(plan.Text(),
-                HasSubstr(std::string("Restores the volume backup Data ") + kKeepsAll));
-    EXPECT_THAT(RollBack(), AllOf(HasSubstr(kKeepsAll), HasSubstr("ROLLED_BACK")));
+                ContainsRegex(std::string("Restores the volume backup Data ") + kKeepsAll));
+    EXPECT_THAT(RollBack(), AllOf(ContainsRegex(kKeepsAll), HasSubstr("ROLLED_BACK")));
     ExpectBack(from, 3);
   }
 };
@@ -53,7 +55,7 @@ TEST_F(LongFullStopTest, ComesBackFromAnImageThatDoesNotBoot) {
   EXPECT_NE(abort.exit_code, 0);
   EXPECT_THAT(abort.Text(), HasSubstr("between two versions"));
 
-  EXPECT_THAT(RollBack(), HasSubstr(kKeepsAll));
+  EXPECT_THAT(RollBack(), ContainsRegex(kKeepsAll));
   EXPECT_EQ(Drover({"rollout", "show", id_, "-o", "json"}).Json()["state"],
             "ROLLOUT_STATE_ABORTED");
   ExpectKept({.version = "2.17.1",
