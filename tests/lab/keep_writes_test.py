@@ -235,7 +235,8 @@ class EarlierUpgradeTest(RehearsalCase):
         self.call("PUT", "/second/_doc/1", {})
         self.says(("rollback", ".", *DISCARD), 0)
         self.says(("rollout", "rollback", first, "--local", *DISCARD), 0)
-        self.says(("rollback", ".", *KEEP), 0, "1 document created", "does not cover the writes that the earlier rollback")
+        # The owner has given up the writes of the earlier rollback.
+        self.assertNotIn("does not cover", self.says(("rollback", ".", *KEEP), 0, "1 document created"))
         self.assertNotIn("can no longer be kept", " ".join(self.says((*upgrade, NEW, "--dry-run"), 0).split()))
         self.assertTrue(self.call("GET", "/first/_doc/1")["found"])
 
@@ -332,7 +333,7 @@ class LongTest(HealthCase):
         drover.start_controller()
         drover.await_connected([member.host for member in self.spec.members])
         ending = self.drover("rollback", NAME, *KEEP, status=PROBLEMS)
-        self.assertEqual(set(re.findall(r"not kept: (\S+):", ending)), {"shop"})
+        self.assertEqual(set(re.findall(r"not kept: (?:some changes of )?(\S+):", ending)), {"shop"})
         differences = client.differences()
         print(f"{len(differences)} of {len(client.documents)} documents differ", file=sys.stderr)
         self.assertLessEqual(differences, client.deleted - client.documents.keys())
