@@ -314,6 +314,7 @@ void SimCluster::FinishRecovery(Shard& shard, Copy& copy) {
 }
 
 void SimCluster::SetBroken(bool broken) {
+  is_broken_ = broken;
   std::erase_if(shards_, [](const Shard& shard) { return shard.phantom; });
   if (broken) {
     AddShard("broken", 0, {0});

@@ -280,7 +280,7 @@ class SimCluster {
   std::vector<int> voters_;
   int manager_ = 0;
   Time elected_at_{};
-  bool no_manager_ = false;
+  bool no_manager_ = false, is_broken_ = false;
   bool stuck_ = false;
   bool snapshot_stalled_ = false;
   uint64_t next_id_ = 1;

@@ -29,6 +29,8 @@ void SimCluster::LoadState(const State& state) {
   uuid_ = state.uuid;
   newest_index_ = state.newest_index;
   shards_ = state.shards;
+  // Its fault may have ended while this data was set aside.
+  if (!is_broken_) std::erase_if(shards_, [](const Shard& shard) { return shard.phantom; });
   settings = state.settings;
   repositories = state.repositories;
   exclusions = state.exclusions;
