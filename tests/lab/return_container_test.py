@@ -77,7 +77,8 @@ volumes: {{shared: {{driver_opts: {{type: none, o: bind, device: {self.directory
         registry.tag(NEW, "opensearch", "late", entrypoint=FAILS_LATER)
         self.expect(self.drover(*UPGRADE, "--image", images.reference("late"), "--leave-failed"), PAUSED)
         self.shell("docker", "start", self.containers()["opensearch"]["Id"])
-        self.expect(self.drover("rollback", ".", "--yes"), 0, "pre_stop hook was skipped")
+        # The node may have served since, and its data cannot show that it has not.
+        self.expect(self.drover("rollback", ".", "--yes"), 10, "pre_stop hook was skipped", "not kept: books")
         self.assert_cluster(OLD)
 
     def fail_after(self, cleanup, *options):
