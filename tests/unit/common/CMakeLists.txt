@@ -4,7 +4,7 @@ drover_test(common_base_test unit
   DEPENDS drover_base)
 drover_test(common_crypto_test unit
   SOURCES crypto/certificate_test.cc crypto/hash_test.cc crypto/join_token_test.cc
-          crypto/key_test.cc crypto/pinning_test.cc
+          crypto/key_test.cc crypto/pinning_test.cc crypto/tls_relay_test.cc
   DEPENDS drover_crypto drover_rpc drover_agent_proto)
 drover_test(common_rpc_test unit
   SOURCES rpc/channel_test.cc rpc/status_test.cc
