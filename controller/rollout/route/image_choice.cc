@@ -17,6 +17,11 @@ bool HasFailedOnUpgrade(const Situation& s, const NodeSituation& node) {
 std::string WorkingImage(const Situation& s, const PlanRequest& request) {
   const std::optional<Version> wanted = ParseVersion(request.to_version);
   if (!wanted || request.kind != Kind::kUpgrade || request.from_files) return "";
+  const auto has_failed_on_it = [](const NodeSituation& node) {
+    return node.progress != nullptr && node.progress->failure && node.progress->node.renewed();
+  };
+  // The pause may have another cause, such as the very image that the owner has put there.
+  if (!request.image.empty() && std::ranges::none_of(s.nodes, has_failed_on_it)) return "";
   for (const NodeSituation& node : s.nodes) {
     const auto tag = ParseVersionTag(node.image);
     if (!tag || tag->version != wanted || node.version != wanted || node.has_failed ||
