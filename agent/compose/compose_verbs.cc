@@ -159,6 +159,7 @@ bool ComposeVerbs::WaitForChange(Millis timeout) {
   // Called all the time, connected or not.
   if (rehearsals_.Tend()) return true;
   trials_.RemoveLeftovers();
+  starts_.RemoveLeftovers();
   const bool changed = watcher_.WaitForChange(timeout);
   const bool run_changed = runs_.Poll();
   return edited_.exchange(false) || changed || run_changed;

@@ -26,7 +26,7 @@ class OwningVerbs final : public HostVerbs {
         verbs_({engine_.get(), &compose_, &policy_, &clock_, options.state_dir,
                 InheritedEnvironment()}),
         catalog_(engine_.get(), &compose_, &policy_, InheritedEnvironment()),
-        dialer_(engine_.get(), &catalog_, &policy_),
+        dialer_(engine_.get(), &catalog_, &policy_, options.state_dir),
         hooks_({.runner = &runner_,
                 .policy = &policy_,
                 .clock = &clock_,

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "common/base/open_file.h"
@@ -24,6 +25,7 @@ struct ContainerConnection {
   OpenFile socket;  // does not block
   // Whether the host policy still allows it. Does not block; for one thread.
   std::function<Status()> still_allowed;
+  std::shared_ptr<void> relay = {};  // the socket may work only as long as this exists
 };
 
 // Blocks; called from worker threads, one verb at a time per project, several projects at once.

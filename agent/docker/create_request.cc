@@ -2,7 +2,10 @@
 
 #include <chrono>
 #include <nlohmann/json.hpp>
+#include <ranges>
 #include <set>
+
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -96,16 +99,24 @@ json IsolatedMounts(json& requested, const std::vector<ContainerMount>& mounts) 
   return result;
 }
 
-json WithVariables(const json& entries, const std::map<std::string, std::string>& variables) {
-  json result = json::array();
-  for (const json& entry : entries) {
-    const std::string text = StringOf(entry);
-    if (!variables.contains(text.substr(0, text.find('=')))) result.push_back(entry);
-  }
-  for (const auto& [name, value] : variables) {
-    result.push_back(std::string(name).append("=").append(value));
-  }
-  return result;
+// Returns the entries that it has replaced. OpenSearch refuses a setting that its command has too.
+std::vector<std::string> SetVariables(const std::map<std::string, std::string>& variables,
+                                      json& body) {
+  const auto is_set = [&variables](const std::string& entry) {
+    return variables.contains(entry.substr(0, entry.find('=')));
+  };
+  std::vector<std::string> replaced;
+  json entries = json::array();
+  for (const json& entry : body["Env"])
+    is_set(StringOf(entry)) ? replaced.push_back(entry) : entries.push_back(entry);
+  for (const auto& [name, value] : variables)
+    entries.push_back(std::string(name).append("=").append(value));
+  body["Env"] = entries;
+  if (!body.contains("Cmd") || !body["Cmd"].is_array()) return replaced;
+  std::erase_if(body["Cmd"].get_ref<json::array_t&>(), [&is_set](const json& word) {
+    return StringOf(word).starts_with("-E") && is_set(StringOf(word).substr(2));
+  });
+  return replaced;
 }
 
 // These calls succeed without effect, so an entrypoint with `chown -R` still starts. Podman takes a
@@ -190,7 +201,8 @@ StatusOr<std::string> MovedRequest(const std::string& request, const ContainerDe
 }
 
 StatusOr<std::string> ClosedRequest(const std::string& request, uint16_t port,
-                                    const std::vector<ContainerMount>& mounts, bool without_jobs) {
+                                    const std::map<std::string, std::string>& settings,
+                                    const std::vector<ContainerMount>& mounts) {
   return EditRequest<std::string>(request, [&](json& body) {
     const std::string number = std::to_string(port);
     json& labels = body["Labels"];
@@ -198,12 +210,10 @@ StatusOr<std::string> ClosedRequest(const std::string& request, uint16_t port,
     if (!labels.contains(kConfigHashLabel)) return request;
     labels[kConfigHashLabel] = "closed";
     labels[kClosedLabel] = number;
-    for (const json& entry : body["Env"]) {
-      if (StringOf(entry).starts_with(std::string(kHttpPortSetting) + "="))
-        labels[kOpenPortLabel] = entry;
-    }
-    body["Env"] = WithVariables(body["Env"], {{kHttpPortSetting, number}});
-    if (without_jobs) body["Env"] = WithVariables(body["Env"], {{kJobPageSetting, "0"}});
+    labels[kClosedSettingsLabel] =
+        Joined(settings | std::views::keys | std::ranges::to<std::vector>(), ",");
+    for (const std::string& entry : SetVariables(settings, body))
+      body["Env"].push_back(kOpenVariablePrefix + std::to_string(body["Env"].size()) + "=" + entry);
     body["Healthcheck"]["StartPeriod"] = std::chrono::nanoseconds(std::chrono::years(1)).count();
     json& host = body["HostConfig"];
     for (const ContainerMount& mount : mounts) ReplaceMount(mount, host);
@@ -264,7 +274,7 @@ StatusOr<std::string> IsolatedRequest(const std::string& request, const Isolatio
     if (StringOf(body["Hostname"]).empty()) body["Hostname"] = kTrialHostname;
     body["Image"] = isolation.image;
     body["Labels"] = isolation.labels;
-    body["Env"] = WithVariables(body["Env"], isolation.environment);
+    SetVariables(isolation.environment, body);
     body["Healthcheck"] = {{"Test", {"NONE"}}};
     if (!isolation.command.empty())
       body.update({{"Entrypoint", isolation.command}, {"Cmd", json::array()}});

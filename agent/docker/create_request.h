@@ -30,20 +30,23 @@ StatusOr<std::string> MovedRequest(const std::string& request, const ContainerDe
 StatusOr<std::string> WithImage(const std::string& request, const std::string& image,
                                 const std::string& only = "");
 
-// On a closed container: its HTTP port, and the variable for that as the Compose files set it.
+// On a closed container: its HTTP port, and the names of the variables that close it.
 inline constexpr char kClosedLabel[] = "drover.closed";
-inline constexpr char kOpenPortLabel[] = "drover.open-port";
+inline constexpr char kClosedSettingsLabel[] = "drover.closed-settings";
+// With a number, the name of a variable whose value is a replaced one, as NAME=VALUE. That may be a
+// secret, so no label has it.
+inline constexpr char kOpenVariablePrefix[] = "DROVER_OPEN_";
 inline constexpr char kHttpPortSetting[] = "http.port";
 // Job Scheduler finds the stored jobs by a search with this page size, so with 0 it runs none. If
 // ISM were disabled instead, it would disable each job that is due, and snapshot policies would
 // run.
 inline constexpr char kJobPageSetting[] = "plugins.jobscheduler.sweeper.page_size";
-// The node serves HTTP on `port`, which is published only at a random port of the loopback address,
-// and its health check does not fail. `mounts` replace those at their destinations. Compose's next
-// `up` finds that the container differs from the files.
+// The node gets `settings`, by which it serves HTTP on `port`. That is published only at a random
+// port of the loopback address, and its health check does not fail. `mounts` replace those at their
+// destinations. Compose's next `up` finds that the container differs from the files.
 StatusOr<std::string> ClosedRequest(const std::string& request, uint16_t port,
-                                    const std::vector<ContainerMount>& mounts,
-                                    bool without_jobs = false);
+                                    const std::map<std::string, std::string>& settings,
+                                    const std::vector<ContainerMount>& mounts);
 
 // For a container that only shows that the Engine accepts `request`. It is no part of a project,
 // and its creation neither fills nor relabels a volume.

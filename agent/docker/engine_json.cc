@@ -131,9 +131,17 @@ void AddClosing(ContainerDetail* container) {
   if (!labels.contains(kClosedLabel)) return;
   container->closed_port =
       static_cast<uint16_t>(std::strtoul(labels.at(kClosedLabel).c_str(), nullptr, 10));
-  std::erase(container->environment, std::string(kHttpPortSetting) + "=" + labels.at(kClosedLabel));
-  std::erase(container->environment, std::string(kJobPageSetting) + "=0");
-  if (labels.contains(kOpenPortLabel)) container->environment.push_back(labels.at(kOpenPortLabel));
+  // A container that release 0.2.0 has closed has the label drover.open-port instead.
+  const auto listed = labels.find(kClosedSettingsLabel);
+  const std::string names = listed == labels.end() ? kHttpPortSetting : listed->second;
+  std::erase_if(container->environment, [&names](const std::string& entry) {
+    return ("," + names + ",").contains("," + entry.substr(0, entry.find('=')) + ",");
+  });
+  for (std::string& entry : container->environment) {
+    if (entry.starts_with(kOpenVariablePrefix)) entry.erase(0, entry.find('=') + 1);
+  }
+  if (const auto port = labels.find("drover.open-port"); port != labels.end())
+    container->environment.push_back(port->second);
 }
 
 ContainerDetail ToDetail(const json& object) {

@@ -66,6 +66,7 @@ class Tunnels::Tunnel final : public tunnel::Pump,
         link_(std::move(link)),
         stub_(link_->channel),
         still_allowed_(std::move(connection.still_allowed)),
+        relay_(std::move(connection.relay)),
         done_(std::move(done)),
         called_at_(owner.parts_.uptime()) {}
 
@@ -155,6 +156,7 @@ class Tunnels::Tunnel final : public tunnel::Pump,
   v1::AgentGateway::Stub stub_;
   grpc::ClientContext context_;
   const std::function<Status()> still_allowed_;
+  const std::shared_ptr<void> relay_;
   Done done_;  // null once the query is answered
   const Millis called_at_;
   Millis sent_after_{0};  // of the last chunk that came

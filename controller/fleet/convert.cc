@@ -67,6 +67,8 @@ void Fill(const rollout::UpService& verb, pb::Verb* out) {
   out->mutable_up_service()->set_backup(verb.backup);
   out->mutable_up_service()->set_closed(verb.closed);
   out->mutable_up_service()->set_without_jobs(verb.without_jobs);
+  out->mutable_up_service()->mutable_bootstrap()->insert(verb.bootstrap.begin(),
+                                                         verb.bootstrap.end());
 }
 void Fill(const rollout::RunHook& verb, pb::Verb* out) {
   static_assert(static_cast<int>(rollout::HookPart::kAction) + 1 == pb::HOOK_PART_ACTION);

@@ -59,14 +59,14 @@ inline bool IsTlsEndpoint(const std::string& url) {
   return url.starts_with("https:") || url.starts_with("agent+https:");
 }
 
-// One for each member. They need no more of the cluster file: whoever controls a node's host has
-// its key, so the certificate is not verified.
+// One for each member. They need no more of the cluster file. The agent adds TLS with the
+// certificate that the node trusts. If the node has its owner's instead, that is not verified:
+// whoever controls its host has the key.
 inline std::vector<std::string> ClosedEndpoints(const ClusterSpec& spec) {
-  const char* scheme = std::ranges::any_of(spec.endpoints, IsTlsEndpoint) ? "https" : "http";
   std::vector<std::string> urls;
   urls.reserve(spec.members.size());
   for (const MemberSpec& one : spec.members)
-    urls.push_back(AgentEndpoint{scheme, one.host, one.project, one.service, kClosedPort}.Url());
+    urls.push_back(AgentEndpoint{"http", one.host, one.project, one.service, kClosedPort}.Url());
   return urls;
 }
 

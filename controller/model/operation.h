@@ -74,7 +74,8 @@ struct UpService {
   std::string former = {};
   // The start fails if a container of another image has run since the backup of this name.
   std::string backup = {};
-  bool closed = false, without_jobs = false;  // see drover.agent.v1.UpService
+  bool closed = false, without_jobs = false;          // see drover.agent.v1.UpService
+  std::map<std::string, std::string> bootstrap = {};  // likewise
   bool operator==(const UpService&) const = default;
 };
 // In the order of drover.agent.v1.CopyPurpose. The numbers are stored.

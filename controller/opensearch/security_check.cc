@@ -70,7 +70,7 @@ StatusOr<std::string> CheckSecurityUpgrade(RestClient& client) {
 }
 
 Status ReloadSecurity(RestClient& client) {
-  if (client.spec().tls.client_certificate.empty() || IsAdmin(client) == false) return OkStatus();
+  if (!IsAdmin(client).value_or(!client.spec().tls.client_certificate.empty())) return OkStatus();
   const RestRequest reload{.method = "DELETE", .path = "/_plugins/_security/api/cache"};
   DROVER_ASSIGN_OR_RETURN(const RestAnswer reloaded, client.Call(reload));
   DROVER_RETURN_IF_ERROR(JudgeSecurityAnswer(reload, reloaded));

@@ -5,6 +5,7 @@
 #define DROVER_AGENT_COMPOSE_CONTAINERS_CLOSING_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -15,21 +16,36 @@
 
 namespace drover::agent {
 
-// The same for each start of a service, and below the ports that the kernel chooses from.
-uint16_t ClosedPortOf(const std::string& project, const std::string& service);
+struct ClosingOrder {
+  std::string project, service, image;
+  std::string directory;                                // for its files; the agent's own
+  std::optional<ContainerDetail> before;                // the service's previous container
+  std::map<std::string, std::string> environment = {};  // as the Compose files define it
+  std::map<std::string, std::string> bootstrap = {};    // see UpService
+  bool without_jobs = false;
+};
 
-// An image may ignore the variable, so opensearch.yml gets the port too. If `before`, the service's
-// previous container, has that file in a mount, these are mounts of edited copies in `directory`.
-StatusOr<ReplacedFiles> CloseMountedSettings(Engine* engine,
-                                             const std::optional<ContainerDetail>& before,
-                                             uint16_t port, const std::string& directory,
-                                             bool without_jobs = false);
-// Edits that file in a container that has not started, unless it is in a mount.
-void CloseOwnSettings(Engine* engine, const std::string& id, uint16_t port,
-                      bool without_jobs = false);
+// How a closed container differs from an open one.
+struct Closing {
+  uint16_t port = 0;
+  std::map<std::string, std::string> settings = {};
+  // An image may ignore variables, so opensearch.yml gets the settings too. These have the edited
+  // copies of those files that are in a mount, and the key store.
+  ReplacedFiles files = {};
+  bool has_certificate = false;
+};
 
-// A node without that plugin would refuse its setting.
-StatusOr<bool> HasJobScheduler(Engine* engine, const std::string& image);
+StatusOr<Closing> PrepareClosing(Engine* engine, const ClosingOrder& order);
+// Edits opensearch.yml in a container that has not started, unless it is in a mount.
+void CloseOwnSettings(Engine* engine, const std::string& id, const Closing& closing);
+
+std::string ClosedDirectory(const std::string& state_dir, const std::string& project,
+                            const std::string& service);
+// The certificate that the closed node trusts, and its key, as PEM. Empty if it has none.
+std::string ReadClosedKey(const std::string& directory);
+// Removes the directory of each service that has no closed container, however that has ended. No
+// closed container may be in the making.
+void RemoveUnusedClosings(Engine* engine, const std::string& state_dir);
 
 // Of a closed container, keeps only the differences that the closing cannot explain.
 void DropDifferencesOfClosing(const ContainerDetail& container, v1::Service* service);

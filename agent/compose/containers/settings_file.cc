@@ -58,6 +58,19 @@ bool IsInherited(const v1::StartRehearsal& order, const std::string& name) {
   });
 }
 
+std::map<std::string, std::string> ReadSettings(const std::string& text) {
+  std::map<std::string, std::string> settings;
+  try {
+    for (const auto& [name, value] :
+         FlatSettings(YAML::Load(text)).value_or(std::map<std::string, YAML::Node>())) {
+      if (value.IsScalar()) settings[name] = value.Scalar();
+    }
+  } catch (const YAML::Exception&) {
+    return {};
+  }
+  return settings;
+}
+
 std::optional<std::string> WithSettings(const std::string& text, const v1::StartRehearsal& order) {
   const auto& values = order.settings().values();
   try {

@@ -3,6 +3,7 @@
 #define DROVER_AGENT_COMPOSE_CONTAINERS_SETTINGS_FILE_H_
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,6 +16,8 @@ namespace drover::agent {
 // Whether the order's `inherited_environment` names this variable or setting.
 bool IsInherited(const v1::StartRehearsal& order, const std::string& name);
 
+// Those with a single value in the YAML `text`, by their dotted names. None if it is not valid.
+std::map<std::string, std::string> ReadSettings(const std::string& text);
 // The YAML `text` with the order's settings. No value if it is not a valid file of settings.
 std::optional<std::string> WithSettings(const std::string& text, const v1::StartRehearsal& order);
 

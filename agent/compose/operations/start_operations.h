@@ -3,6 +3,7 @@
 #define DROVER_AGENT_COMPOSE_OPERATIONS_START_OPERATIONS_H_
 
 #include <optional>
+#include <shared_mutex>
 #include <string>
 #include <utility>
 
@@ -33,6 +34,8 @@ class StartOperations {
   StatusOr<v1::OperationEnd> ExamineUp(const v1::UpService& verb, const Prepared& prepared,
                                        Time started_at);
   StatusOr<v1::OperationEnd> StartFormer(const Job& job, const Prepared& prepared);
+  // The keys and files of closed containers that are gone.
+  void RemoveLeftovers();
 
  private:
   struct Definition {
@@ -61,6 +64,7 @@ class StartOperations {
                                     const std::string& service);
 
   const Parts parts_;
+  std::shared_mutex closings_;  // shared while a container is being created
 };
 
 }  // namespace drover::agent

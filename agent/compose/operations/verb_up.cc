@@ -104,24 +104,29 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
   DROVER_RETURN_IF_ERROR(KeepsFileImage(verb.service(), verb.kept(), image));
   rules.pulls = BuildFileOf(prepared.files, verb.service()).empty() &&
                 parts_.engine->InspectImage(image).status().code() == StatusCode::kNotFound;
-  const uint16_t port = ClosedPortOf(job.order.project(), verb.service());
   const std::string directory =
-      parts_.state_dir + "/closed/" + job.order.project() + "." + verb.service();
-  bool without_jobs = false;
-  if (verb.without_jobs()) {
-    DROVER_ASSIGN_OR_RETURN(without_jobs, HasJobScheduler(parts_.engine, image));
-  }
+      ClosedDirectory(parts_.state_dir, job.order.project(), verb.service());
+  const std::shared_lock starting(closings_);
+  Closing closing;
   if (verb.closed()) {
     DROVER_ASSIGN_OR_RETURN(
-        ReplacedFiles replaced,
-        CloseMountedSettings(parts_.engine, before, port, directory, without_jobs));
-    rules.edit_request = [port, without_jobs,
-                          mounts = std::move(replaced.mounts)](const std::string& request) {
-      return ClosedRequest(request, port, mounts, without_jobs);
+        ResolvedConfig config,
+        parts_.catalog->ResolveAfresh(prepared.place, prepared.files, OptionsOf(job)));
+    DROVER_ASSIGN_OR_RETURN(
+        closing, PrepareClosing(parts_.engine, {job.order.project(),
+                                                verb.service(),
+                                                image,
+                                                directory,
+                                                before,
+                                                config.services[verb.service()].environment,
+                                                {verb.bootstrap().begin(), verb.bootstrap().end()},
+                                                verb.without_jobs()}));
+    rules.edit_request = [closing](const std::string& request) {
+      return ClosedRequest(request, closing.port, closing.settings, closing.files.mounts);
     };
   }
   rules.may_start = [&](const std::string& id) {
-    if (verb.closed()) CloseOwnSettings(parts_.engine, id, port, without_jobs);
+    if (verb.closed()) CloseOwnSettings(parts_.engine, id, closing);
     return MayStart(job, before, id);
   };
   RunOptions options = OptionsOf(job);
@@ -142,6 +147,11 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
   std::error_code ignored;
   if (!verb.closed()) std::filesystem::remove_all(directory, ignored);
   return OkStatus();
+}
+
+void StartOperations::RemoveLeftovers() {
+  const std::unique_lock idle(closings_, std::try_to_lock);
+  if (idle) RemoveUnusedClosings(parts_.engine, parts_.state_dir);
 }
 
 StatusOr<StartOperations::Definition> StartOperations::DefinitionOf(const Job& job,

@@ -39,6 +39,15 @@ bool LacksRoute(const ContainerDetail& container) {
          std::ranges::none_of(container.ports, is_published);
 }
 
+std::map<std::string, std::string> EnvironmentOf(const ContainerPreview& definition) {
+  std::map<std::string, std::string> variables;
+  for (const auto& [path, entry] : definition.fields) {
+    if (path.size() == 3 && path[1] == "Env")
+      variables[path[2]] = entry.substr(entry.find('=') + 1);
+  }
+  return variables;
+}
+
 }  // namespace
 
 Status Trials::Clear() {
@@ -143,18 +152,24 @@ StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& defin
                     .environment = {verb.environment().begin(), verb.environment().end()}}};
   std::vector<std::string> omitted;
   const auto start = [&]() -> StatusOr<v1::TrialRun> {
-    const uint16_t port = to_close ? ClosedPortOf(job.order.project(), verb.service()) : 0;
-    DROVER_ASSIGN_OR_RETURN(
-        const ReplacedFiles replaced,
-        CloseMountedSettings(parts_.engine, to_close, port, trial.scratch + "/closed"));
+    Closing closing;
+    if (to_close) {
+      DROVER_ASSIGN_OR_RETURN(
+          closing, PrepareClosing(parts_.engine, {job.order.project(), verb.service(), image_id,
+                                                  trial.scratch + "/closed", to_close,
+                                                  EnvironmentOf(definition)}));
+    }
     ContainerPreview edited = definition;
-    replaced.RemoveFrom(edited.mounts);
-    trial.isolation.mounts = replaced.mounts;
-    if (to_close) trial.isolation.environment[kHttpPortSetting] = std::to_string(port);
+    closing.files.RemoveFrom(edited.mounts);
+    trial.isolation.mounts = closing.files.mounts;
+    for (const auto& [name, value] : closing.settings) trial.isolation.environment[name] = value;
     DROVER_ASSIGN_OR_RETURN(const std::string id,
                             CreateTrialContainer(parts_.engine, edited, trial, &omitted));
-    if (to_close) CloseOwnSettings(parts_.engine, id, port);
-    return Watch(job, id, port);
+    if (to_close) CloseOwnSettings(parts_.engine, id, closing);
+    DROVER_ASSIGN_OR_RETURN(v1::TrialRun run, Watch(job, id, closing.port));
+    // Its TLS says nothing about that of the open node.
+    if (closing.has_certificate && run.access() == v1::HTTP_ACCESS_TLS) run.clear_access();
+    return run;
   };
   if (!is_clear_) DROVER_RETURN_IF_ERROR(Clear());
   is_clear_ = false;
@@ -207,6 +222,16 @@ StatusOr<v1::OperationEnd> Trials::Run(const Job& job, const Prepared& prepared)
   DROVER_ASSIGN_OR_RETURN(
       *result.mutable_next(),
       Try(job, next, image.id, data, verb.closed() ? std::optional(current) : std::nullopt));
+  if (verb.closed() && result.next().outcome() == v1::TRIAL_OUTCOME_EXITED) {
+    const std::string cause =
+        health::RootCause({result.next().log().begin(), result.next().log().end()});
+    if (const auto open = Try(job, next, image.id, data);
+        open.ok() && open->outcome() == v1::TRIAL_OUTCOME_STARTED) {
+      *result.mutable_next() = *open;
+      result.mutable_next()->set_not_closed("it does not start with the settings that close it" +
+                                            (cause.empty() ? "" : " (" + cause + ")"));
+    }
+  }
   if (verb.closed() && LacksRoute(current))
     result.mutable_next()->set_not_closed("its agent has no route to it");
   if (HasHooks(prepared.files, verb.service(), "pre_start"))

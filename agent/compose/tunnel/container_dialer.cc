@@ -11,8 +11,10 @@
 #include <cstdint>
 #include <cstring>
 
+#include "agent/compose/containers/closing.h"
 #include "agent/compose/project/discovery.h"
 #include "common/base/words.h"
+#include "common/crypto/tls_relay.h"
 #include "common/tunnel/protocol.h"
 
 namespace drover::agent {
@@ -90,8 +92,9 @@ Status PolicyAllowsTunnel(const Policy& policy, uint32_t port, const std::string
 
 }  // namespace
 
-ContainerDialer::ContainerDialer(Engine* engine, ProjectCatalog* catalog, PolicyFile* policy)
-    : engine_(engine), catalog_(catalog), policy_(policy) {}
+ContainerDialer::ContainerDialer(Engine* engine, ProjectCatalog* catalog, PolicyFile* policy,
+                                 std::string state_dir)
+    : engine_(engine), catalog_(catalog), policy_(policy), state_dir_(std::move(state_dir)) {}
 
 StatusOr<ContainerDialer::Target> ContainerDialer::ScanForTarget(const v1::OpenTunnel& request) {
   DROVER_ASSIGN_OR_RETURN(
@@ -191,7 +194,18 @@ StatusOr<ContainerConnection> ContainerDialer::Dial(const v1::OpenTunnel& reques
     checked = current;
     return OkStatus();
   };
-  return ContainerConnection{*std::move(socket), std::move(still_allowed)};
+  ContainerConnection connection{*std::move(socket), std::move(still_allowed)};
+  const std::string key =
+      port == 0 ? ReadClosedKey(ClosedDirectory(state_dir_, request.project(), request.service()))
+                : "";
+  if (key.empty()) return connection;
+  // A node that has not taken the certificate needs the controller's own login.
+  const auto reconnect = [addresses = *addresses, dialed] {
+    return ConnectToAny(addresses, "", dialed).value_or(OpenFile(-1));
+  };
+  DROVER_ASSIGN_OR_RETURN(connection.relay,
+                          crypto::TlsRelay::Start(&connection.socket, key, reconnect));
+  return connection;
 }
 
 }  // namespace drover::agent

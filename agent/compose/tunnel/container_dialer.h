@@ -22,11 +22,13 @@ namespace drover::agent {
 // Thread safe.
 class ContainerDialer {
  public:
-  // All outlive this.
-  ContainerDialer(Engine* engine, ProjectCatalog* catalog, PolicyFile* policy);
+  // The first three outlive this.
+  ContainerDialer(Engine* engine, ProjectCatalog* catalog, PolicyFile* policy,
+                  std::string state_dir);
 
   // PERMISSION_DENIED: the policy does not allow the port or the image. UNAVAILABLE: the container
-  // does not run, or does not listen yet. Any other error needs a change on this host.
+  // does not run, or does not listen yet. Any other error needs a change on this host. The
+  // connection to a closed node with a certificate takes plain HTTP.
   StatusOr<ContainerConnection> Dial(const v1::OpenTunnel& request);
 
  private:
@@ -47,6 +49,7 @@ class ContainerDialer {
   Engine* const engine_;
   ProjectCatalog* const catalog_;
   PolicyFile* const policy_;
+  const std::string state_dir_;
   std::mutex mutex_;
   // By project and service; guarded by mutex_. Scanning the host for each connection is too slow.
   std::map<std::pair<std::string, std::string>, Target> targets_;

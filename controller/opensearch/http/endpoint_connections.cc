@@ -42,7 +42,7 @@ void EndpointConnections::RunOn(CurlLane& lane, const ConnectionSettings& settin
     transfers[i] = std::move(is_routed[i] ? *next_routed++ : *next_direct++);
 }
 
-// A proxy in front of a closed node may have ended TLS.
+// A closed node may have its own TLS.
 bool EndpointConnections::MayTryOtherScheme(const Transfer& failed) const {
   return MayBeOtherScheme(failed) && (rollout::MayUseOtherScheme(spec_) ||
                                       rollout::IsClosedEndpoint(spec_.endpoints[failed.endpoint]));

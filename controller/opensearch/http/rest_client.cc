@@ -6,6 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/base/quoting.h"
+#include "controller/model/agent_endpoint.h"
 #include "controller/model/local_host.h"
 #include "controller/opensearch/http/refusal.h"
 #include "controller/opensearch/http/refused_logins.h"
@@ -368,6 +369,10 @@ RestClient::Judgement RestClient::JudgeAnswer(const RestRequest& request, size_t
   }
   if (answer.status == 403) {
     const std::string reason = FailureReason(answer);
+    // A node that the owner has opened does not know the admin of the closed ones.
+    const bool is_mixed =
+        rollout::IsClosedEndpoint(url) && reason.starts_with("security_exception");
+    if (is_mixed) return {Verdict::kAskNext, Unavailable(url + ": " + reason), reason};
     return {Verdict::kGiveUp,
             PermissionDenied(url + " does not allow " + Name(request) +
                              (user.empty() ? "" : " to user " + user) + " (403): " + reason + "; " +

@@ -127,7 +127,8 @@ void OrderUp(Engine& e, int i) {
   // What it makes anew must not have been started by somebody else since the gate.
   e.Order(i, "up",
           UpService{e.planned(i).service, recreate, KeptOf(e, i, true), or_former, "",
-                    BackupToCheckAtStart(e, i), closed, without_jobs},
+                    BackupToCheckAtStart(e, i), closed, without_jobs,
+                    closed && !shares ? BootstrapSettings(e, i) : SettingTexts()},
           kUpLimit, recreate ? std::optional<Millis>(kGateHolds) : std::nullopt);
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "common/base/words.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/comparing.h"
@@ -144,6 +145,20 @@ bool PlansClosedStart(const Plan& plan) {
 
 bool StartsClosed(const Rollout& rollout) {
   return rollout.writes.KeepsNodesClosed() && !rollout.plan->request.Waives(kClosedStartCheck);
+}
+
+SettingTexts BootstrapSettings(const Engine& e, int i) {
+  if (e.plan().undo->tier != 3 || !MayBeManager(e.planned(i))) return {};
+  std::vector<std::string> managers;
+  for (int one = 0; one < e.members(); ++one) {
+    if (MayBeManager(e.planned(one)) && !e.member(one).skipped)
+      managers.push_back(e.planned(one).name);
+  }
+  const bool is_old = ParseVersion(e.plan().Target()) < Version{2, 0, 0};
+  // Without its own name, a node would get that of its new container.
+  return {{is_old ? "cluster.initial_master_nodes" : "cluster.initial_cluster_manager_nodes",
+           Joined(managers, ",")},
+          {"node.name", e.planned(i).name}};
 }
 
 bool IsClosed(const Rollout& rollout) {

@@ -23,6 +23,8 @@ inline constexpr Millis kLongestNodeStart = std::chrono::minutes(30);
 bool PlansClosedStart(const Plan& plan);
 // Whether a node that starts now starts closed.
 bool StartsClosed(const Rollout& rollout);
+// For the closed start of node `i`; none unless it is a cluster manager of a new cluster.
+SettingTexts BootstrapSettings(const Engine& e, int i);
 // Whether a node may be closed now.
 bool IsClosed(const Rollout& rollout);
 // Whether clients may have reached the data that this rollback has put in place.

@@ -55,7 +55,7 @@ class ContainerDialerTest : public HostTest {
   opensearch::HttpServer node_{[](const opensearch::SeenRequest&) { return opensearch::Reply(); }};
   const uint32_t port_ = PortOfUrl(node_.url());
   ProjectCatalog catalog_{&engine_, &compose_, &policy_, Variables::Environment()};
-  ContainerDialer dialer_{&engine_, &catalog_, &policy_};
+  ContainerDialer dialer_{&engine_, &catalog_, &policy_, "/nonexistent"};
 };
 
 TEST_F(ContainerDialerTest, ConnectsToTheContainersAddress) {

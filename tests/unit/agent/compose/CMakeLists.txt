@@ -9,6 +9,7 @@ drover_test(compose_test unit
 drover_test(dashboards_probe_test unit
   SOURCES dashboards_probe_test.cc ${PROJECT_SOURCE_DIR}/tests/unit/opensearch/http_server.cc
   DEPENDS drover_compose)
+drover_test(closing_test unit SOURCES closing_test.cc DEPENDS drover_compose)
 drover_test(field_differences_test unit SOURCES field_differences_test.cc DEPENDS drover_compose)
 drover_test(container_return_test unit SOURCES return/container_return_test.cc DEPENDS drover_compose)
 drover_test(move_test unit SOURCES move/mount_editor_test.cc move/staged_copy_test.cc DEPENDS drover_compose)

@@ -4,6 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "agent/docker/engine_json.h"
+
 namespace drover::agent {
 namespace {
 
@@ -37,14 +39,20 @@ TEST(CreateRequestTest, AContainerIsCreatedAgainWithItsVolumesAndNetworks) {
 TEST(CreateRequestTest, AClosedNodeServesAnotherPortThatOnlyItsHostReaches) {
   const std::string request = R"({
     "Env": ["http.port=9201", "A=1"], "Labels": {"com.docker.compose.config-hash": "abc"},
+    "Cmd": ["opensearch", "-Ehttp.port=9202", "-Ea=1"],
     "Healthcheck": {"Test": ["CMD", "curl", "localhost:9201"]},
     "HostConfig": {"Binds": ["/srv/os.yml:/config/opensearch.yml:ro", "data:/data"]}})";
   const ContainerMount edited{"bind", "", "/state/settings-0", "/config/opensearch.yml"};
-  nlohmann::json body = nlohmann::json::parse(ClosedRequest(request, 21000, {edited}).value_or(""));
-  EXPECT_THAT(body["Env"].get<std::vector<std::string>>(),
-              testing::UnorderedElementsAre("A=1", "http.port=21000"));
+  nlohmann::json body = nlohmann::json::parse(
+      ClosedRequest(request, 21000, {{"http.port", "21000"}}, {edited}).value_or(""));
+  EXPECT_THAT(
+      body["Env"].get<std::vector<std::string>>(),
+      testing::UnorderedElementsAre("A=1", "http.port=21000", "DROVER_OPEN_2=http.port=9201"));
+  EXPECT_EQ(body["Cmd"].dump(), R"(["opensearch","-Ea=1"])");
+  const nlohmann::json inspected = {{"Id", "c"}, {"Config", body}};
+  EXPECT_THAT(ParseContainer(inspected.dump())->environment,
+              testing::UnorderedElementsAre("A=1", "http.port=9201"));
   EXPECT_EQ(body["Labels"][kClosedLabel], "21000");
-  EXPECT_EQ(body["Labels"][kOpenPortLabel], "http.port=9201");
   EXPECT_NE(body["Labels"]["com.docker.compose.config-hash"], "abc");
   EXPECT_GT(body["Healthcheck"]["StartPeriod"], 0);
   EXPECT_EQ(body["HostConfig"]["PortBindings"].dump(), R"({"21000/tcp":[{"HostIp":"127.0.0.1"}]})");
@@ -54,7 +62,7 @@ TEST(CreateRequestTest, AClosedNodeServesAnotherPortThatOnlyItsHostReaches) {
 
 TEST(CreateRequestTest, OnlyAContainerOfComposeIsClosed) {
   const std::string request = R"({"Image":"os:1"})";
-  EXPECT_EQ(ClosedRequest(request, 21000, {}).value_or(""), request);
+  EXPECT_EQ(ClosedRequest(request, 21000, {}, {}).value_or(""), request);
 }
 
 TEST(CreateRequestTest, AMovedContainerKeepsTheNameOfItsImageAndNoCopyOfItIsMarked) {
