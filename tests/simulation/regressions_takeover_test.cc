@@ -120,6 +120,12 @@ TEST(Regression, AnOldResultOfABackupDoesNotShowThatItsNodeIsDown) {
     SecondController at=7468)");
 }
 
+TEST(Regression, AnAbortLeavesNoNodeThatAnotherControllerHasClosed) {
+  ExpectNoViolation(R"(seed=7715948 undo=2 allocation_was_set full_stop hooks
+    SecondController at=4897
+    Abort at=29089)");
+}
+
 TEST(Regression, ALateStopOfAReturnSparesTheOldVersion) {
   ExpectNoViolation(R"(seed=6700039993 major full_stop no_repository watches
     EngineDown at=11605 lasts=17145

@@ -204,7 +204,7 @@ std::vector<std::string> WhoRunsWhat(const Engine& e, const World& world) {
 
 void OnRestoringObserved(Engine& e, const World& world) {
   // RESTORING first does what that calls for, and observes again.
-  if (ApplyEvidence(e, world)) return;
+  if (ApplyEvidence(e, world) || PausesForClosedNodes(e, world)) return;
   NoteMembership(e, world);
   NoteWayBack(e, world);
   if (e.r().writes.HasClosedStart()) NoteOpenedNodes(e, world);

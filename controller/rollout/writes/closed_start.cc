@@ -117,6 +117,23 @@ void NoteOpenedNodes(Engine& e, const World& world) {
   }
 }
 
+bool PausesForClosedNodes(Engine& e, const World& world) {
+  if (!e.plan().undo || e.r().after_restore != Phase::kAborted) return false;
+  std::vector<int> closed;
+  for (int i = 0; i < e.members(); ++i) {
+    const std::optional<ContainerView>* seen = SeenContainer(e.planned(i), world);
+    if (seen == nullptr || !*seen || !(*seen)->closed || (*seen)->started_at < e.r().started_at)
+      continue;
+    e.member(i).closed = true;
+    closed.push_back(i);
+  }
+  if (closed.empty()) return false;
+  e.r().resume_phase = Phase::kRolling;
+  Pause(e, "it is not aborted, because another controller has continued it, and has closed " +
+               NamesOf(e, closed));
+  return true;
+}
+
 const PlannedMember* FindLostMember(const Engine& e) {
   const auto lost = std::ranges::find_if(
       e.plan().members, [&e](const PlannedMember& one) { return e.Lost(one.host); });
