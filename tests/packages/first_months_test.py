@@ -53,6 +53,15 @@ class StoryCase(HostAddCase):
     def set_password(self, password):
         self.client.call("PUT", "/_plugins/_security/api/internalusers/owner", {"password": password, "backend_roles": ["admin"]})
 
+    def copy_admin_certificate(self):
+        for name in ("admin.pem", "admin-key.pem"):
+            CONTROL.copy(secured.folder(CLUSTER) / name, "/home/owner")
+        CONTROL.sh("chown owner /home/owner/admin*.pem")
+
+    def give_admin_certificate(self):
+        self.copy_admin_certificate()
+        self.script(f"{ADD} --cluster search --admin-certificate admin.pem --admin-key admin-key.pem --yes")
+
     def set_up(self, count):
         self.addCleanup(ssh_hosts.down)
         ssh_hosts.up(count, PACKAGES)
@@ -63,7 +72,7 @@ class StoryCase(HostAddCase):
         install, add, *_ = documented("commands").splitlines()
         self.ended(Terminal(install).answer("[Y/n]", "y\n"))
         self.shown(self.ended(Terminal(add).answer("[y/N]", "y\n").answer("[admin]:", "owner\n")
-                              .answer("Password of", f"{PASSWORDS[0]}\n").answer("[none]:", "\n")))
+                              .answer("Password of", f"{PASSWORDS[0]}\n")))
 
 
 class AccessTest(StoryCase):
@@ -71,16 +80,14 @@ class AccessTest(StoryCase):
 
     def test_lost_access(self):
         self.set_up(3)
-        self.store_admin_certificate(Terminal(f"{ADD} --cluster search"))
+        self.give_admin_certificate()
         self.lose_a_host_with_an_outdated_password()
         self.let_the_admin_certificate_expire()
         self.change_the_ca()
         self.assertEqual(self.client.call("GET", "/books/_count")["count"], 20)
 
     def store_admin_certificate(self, terminal):
-        for name in ("admin.pem", "admin-key.pem"):
-            CONTROL.copy(secured.folder(CLUSTER) / name, "/home/owner")
-        CONTROL.sh("chown owner /home/owner/admin*.pem")
+        self.copy_admin_certificate()
         self.shown(self.ended(terminal.answer("[none]:", "admin.pem\n").answer("[the same]:", "admin-key.pem\n")))
 
     def lose_a_host_with_an_outdated_password(self):
@@ -107,10 +114,7 @@ class AccessTest(StoryCase):
 
     def let_the_admin_certificate_expire(self):
         renew_admin_certificate(30)
-        self.script("rm admin*.pem")
-        for name in ("admin.pem", "admin-key.pem"):
-            CONTROL.copy(secured.folder(CLUSTER) / name, "/home/owner")
-        self.script(f"{ADD} --cluster search --admin-certificate admin.pem --admin-key admin-key.pem --yes")
+        self.give_admin_certificate()
         self.printed(self.status_with("the admin of search expires on"), r"host add \S+ \S+")
         self.status_with("the admin of search expired on")
         # An open connection outlives its certificate.
@@ -158,22 +162,19 @@ class LongTest(StoryCase):
     def change_password(self):
         self.set_password(PASSWORDS[1])
         command = self.printed(self.status_with("refuses Drover's login"), r"host add \S+ \S+")
-        self.shown(self.ended(Terminal(command).answer("[owner]:", "\n").answer("Password of", f"{PASSWORDS[1]}\n")
-                              .answer("[none]:", "\n")))
+        self.shown(self.ended(Terminal(command).answer("[owner]:", "\n").answer("Password of", f"{PASSWORDS[1]}\n")))
         self.status_with("nothing needs attention")
 
     def upgrade_and_roll_back(self):
         ending = self.script(f"sudo drover upgrade search --to {OLD} --yes --min-healthy-time 0s")
         self.assertEqual(self.versions(), [OLD] * 3)
         rollback = self.printed(ending, r"rollback \S+")
-        self.assertIn("admin certificate", " ".join(ending[ending.index("To go back"):].split()))
-        self.assertNotIn("kirk", self.shown(self.script(f"{rollback} --yes", 2)))
-        self.script(COPY_CERTIFICATE)
-        screen = self.shown(self.ended(
-            Terminal(rollback).answer("[none]:", "node.pem\n").answer("[the same]:", "node-key.pem\n")
-            .answer("[none]:", "admin.pem\n").answer("[the same]:", "admin-key.pem\n").answer("[y/N]", "y\n")))
-        self.assertIn("node.pem is not an admin certificate", screen)
+        self.assertNotIn("certificate", self.shown(self.ended(Terminal(rollback).answer("[y/N]", "y\n"))))
         self.assertEqual(self.versions(), [FIRST] * 3)
+        self.script(COPY_CERTIFICATE)
+        refusal = self.script(f"{ADD} --cluster search --admin-certificate node.pem --admin-key node-key.pem --yes", 1)
+        self.assertIn("node.pem is not an admin certificate", refusal)
+        self.give_admin_certificate()
 
     def add_and_retire_a_node(self):
         ssh_hosts.start_node("d", "/srv/search", FIRST)

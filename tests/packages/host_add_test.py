@@ -70,10 +70,8 @@ class ClusterTest(HostAddCase):
         load.start(CLUSTER, 10, None)
         install, add, dry_run, upgrade = documented("commands").splitlines()
         self.ended(Terminal(install).answer("[Y/n]", "y\n"))
-        self.script(COPY_CERTIFICATE)
         self.assert_documented("add", add, self.ended(
-            Terminal(add).answer("[y/N]", "y\n").answer("[admin]:", "\n").answer("Password of", "admin\n")
-            .answer("[none]:", "admin.pem\n").answer("[the same]:", "admin-key.pem\n")))
+            Terminal(add).answer("[y/N]", "y\n").answer("[admin]:", "\n").answer("Password of", "admin\n")))
         self.assertIn(NEW, self.ended(Terminal(dry_run)))
         screen = self.ended(Terminal(upgrade).answer("[y/N]", "y\n"))
         counts = load.stop(CLUSTER)
@@ -111,7 +109,7 @@ class ClusterTest(HostAddCase):
 
         CONTROL.sh("rm /var/lib/drover/passwords/*")  # as after a restore
         self.ended(Terminal(f"{ADD} admin@a").answer("[drover]:", "\n").answer("Password of", "wrong\n")
-                   .answer("[drover]:", "\n").answer("Password of", f"{secured.PASSWORD}\n").answer("[none]:", "\n"))
+                   .answer("[drover]:", "\n").answer("Password of", f"{secured.PASSWORD}\n"))
         self.assertIn("sudo drover apply", self.script("sudo drover plan search --to 2.19"))
         self.script(f"echo admin | {ADD} admin@a --user admin --password-file -")
         self.assertIn("username: admin", self.script("cat search.drover.yaml"))

@@ -85,11 +85,6 @@ std::string CostOfRollback(const Rollout& upgrade, rollout::RollbackMethod metho
       if (const auto& obstacles = upgrade.plan->restore_obstacles; !obstacles.empty()) {
         cost += "; it is refused unless this is fixed: " + Joined(obstacles, "; ");
       }
-      if (LacksAdminCertificate(upgrade.plan->spec))
-        cost +=
-            "; it needs the admin certificate and its key, and asks for the files unless Drover "
-            "has "
-            "them";
   }
   return upgrade.plan->request.from_files ? cost + "; revert the Compose files first" : cost;
 }

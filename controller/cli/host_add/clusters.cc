@@ -301,23 +301,18 @@ class ClusterRegistrar {
     const ClusterFile known = Registered(result.name);
     if (result.stored_certificate || (known.username.empty() && known.client_certificate.empty()))
       return OkStatus();
-    const bool lacks_one = known.client_certificate.empty();
-    const std::string fault = lacks_one ? "" : FaultOfStoredCertificate(known);
+    const std::string fault =
+        known.client_certificate.empty() ? "" : FaultOfStoredCertificate(known);
     if (!fault.empty())
       session_.Say("The stored certificate of " + known.name + " " + fault + ".", Tone::kWarn);
-    DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
-                            WithAdminCertificate(session_, known, options_.admin,
-                                                 (lacks_one || !fault.empty()) && !options_.yes));
+    DROVER_ASSIGN_OR_RETURN(
+        const ClusterFile file,
+        WithAdminCertificate(session_, known, options_.admin, !fault.empty() && !options_.yes));
     result.stored_certificate = file.text != known.text;
     if (result.stored_certificate) return Apply(file, result);
     if (!fault.empty())
       result.notes.push_back("to replace its admin certificate: " + UpdateCommand(result.name) +
                              " --admin-certificate FILE --admin-key FILE");
-    if (lacks_one)
-      result.notes.push_back(
-          "a rollback from the snapshot needs the admin certificate, and asks for it. To store it "
-          "earlier: " +
-          UpdateCommand(result.name));
     return OkStatus();
   }
 

@@ -5,7 +5,6 @@
 #include "common/base/printed_commands.h"
 #include "controller/model/local_host.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
@@ -15,30 +14,6 @@ std::string HowToStoreCertificate(const ClusterSpec& spec) {
   if (!IsOnLocalHost(spec)) return "to store it now: " + printed::UpdateCluster(spec.name);
   return "set it in the cluster file: tls: {client_certificate, client_key}, with absolute paths; "
          "then run drover cluster apply FILE";
-}
-
-// What only the way back from the snapshot needs it for is no reason to refuse an upgrade.
-Finding OfTheWayBack(const CheckInput& in) {
-  const std::string& certificate = in.spec.tls.client_certificate;
-  const bool restores = in.request.kind == Kind::kUpgrade && ChooseBackup(in) == Backup::kSnapshot;
-  const bool there = !certificate.empty() && in.world.inspection.admin.value_or(false);
-  if (in.spec.auth.username.empty() || !restores || there) {
-    return Pass("no index needs the admin certificate");
-  }
-  if (!certificate.empty() && !in.world.inspection.admin) {
-    return NotChecked("the cluster did not confirm that " + certificate +
-                          " is an admin certificate (GET _plugins/_security/whoami)",
-                      "a rollback from the snapshot needs its subject in "
-                      "plugins.security.authcz.admin_dn of every node");
-  }
-  const bool is_asked_later = certificate.empty() && IsOnLocalHost(in.spec);
-  Finding finding = Warn("a rollback from the snapshot needs the admin certificate, " +
-                             (certificate.empty() ? "which Drover does not have"
-                                                  : "and " + certificate + " is not one"),
-                         is_asked_later ? "keep its files ready: the rollback asks for them"
-                                        : HowToStoreCertificate(in.spec));
-  finding.needs_admin_certificate = true;
-  return finding;
 }
 
 Finding RunP30(const CheckInput& in) {
@@ -51,7 +26,7 @@ Finding RunP30(const CheckInput& in) {
       guarded.push_back(index.name);
     }
   }
-  if (guarded.empty()) return OfTheWayBack(in);
+  if (guarded.empty()) return Pass("no index needs the admin certificate");
   const std::string& certificate = in.spec.tls.client_certificate;
   if (certificate.empty()) {
     return Block(Join(guarded) + " must be reindexed, which requires the admin certificate",

@@ -123,7 +123,7 @@ Status SaveCopy(Session& session, const local::ClusterFile& file, const local::C
 void AddAdminCertificateOptions(ArgParser* sub, AdminCertificateArgs& args) {
   ArgOption* const certificate = sub->add_option("--admin-certificate", args.certificate,
                                                  "The Security plugin's admin certificate (PEM), "
-                                                 "which a rollback from the snapshot needs")
+                                                 "for work on system indexes")
                                      ->type_name("FILE");
   sub->add_option("--admin-key", args.key, "Its private key (PEM)")
       ->type_name("FILE")
@@ -159,8 +159,7 @@ StatusOr<local::ClusterFile> WithAdminCertificate(Session& session, const local:
                                                   AdminCertificateArgs args, bool may_ask) {
   if (!args.certificate.empty()) return StoreAdminCertificate(session, file, args);
   if (!may_ask || !session.env().CanAsk()) return file;
-  session.Say("A rollback from the snapshot needs the admin certificate of " + file.name +
-              ", as PEM files on this machine.");
+  session.Say("Name the admin certificate of " + file.name + ", as PEM files on this machine.");
   for (int prompts = 1;; ++prompts) {
     args.certificate = AskForPath(session.env(), "Certificate file [none]");
     if (args.certificate.empty()) return file;

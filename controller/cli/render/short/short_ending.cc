@@ -190,10 +190,8 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
     const bool by_path = done && action.kind() == v1::ACTION_KIND_ROLL_BACK && !path.empty();
     if (purpose.empty()) continue;
     steps.push_back({purpose, by_path ? printed::Rollback(path) : action.command()});
-    // After a success nobody has to choose, and the command shows its plan first. But the owner
-    // should know in time what it needs.
-    if (!done || std::ranges::any_of(rollout.checks(), &v1::CheckResult::needs_admin_certificate))
-      steps.back().cost = action.cost();
+    // After a success nobody has to choose, and the command shows its plan first.
+    if (!done) steps.back().cost = action.cost();
   }
   for (const v1::Action& action : rollout.actions()) {
     if (is_chosen && (action.purpose() == v1::ACTION_PURPOSE_UNDO_HOOKS ||

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::rollout {
@@ -82,15 +81,8 @@ Problem SecretProblem(const Plan& plan, const World& world) {
 }
 
 std::vector<std::string> FindRestoreObstacles(const Plan& upgrade, const World& world) {
-  std::vector<std::string> obstacles = {BootstrapProblem(upgrade, world).what,
-                                        SecretProblem(upgrade, world).what};
+  std::vector<std::string> obstacles = {SecretProblem(upgrade, world).what};
   std::erase(obstacles, "");
-  const ClusterSpec& spec = upgrade.spec;
-  if (!spec.tls.client_certificate.empty() && world.inspection.admin != true &&
-      std::ranges::any_of(world.cluster.indices, NeedsAdmin, &IndexView::name)) {
-    obstacles.push_back("the cluster has not accepted " + spec.tls.client_certificate +
-                        " as an admin certificate");
-  }
   // That is its only warning for a plan with a snapshot.
   const CheckResult* repository = FindCheck(upgrade.checks, "P17");
   if (repository != nullptr && repository->verdict == Verdict::kWarn)

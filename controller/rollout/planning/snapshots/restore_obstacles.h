@@ -10,7 +10,7 @@
 
 namespace drover::rollout {
 
-// Only the admin certificate can restore the security index.
+// Only an admin certificate can restore the security index. Closed nodes have their own.
 inline bool LacksAdminCertificate(const ClusterSpec& spec) {
   return !spec.auth.username.empty() && spec.tls.client_certificate.empty();
 }
@@ -21,14 +21,14 @@ inline constexpr char kNeedsAdminCertificate[] =
 // The nodes with which the node would form a new cluster; empty if its environment names none.
 std::string BootstrapOf(const PlannedMember& member, const World& world);
 
-// Why the plan's nodes would not form a new cluster. Ignores services that were not observed.
+// Why the plan's nodes would not form a new cluster if they start open. Ignores services that were
+// not observed.
 Problem BootstrapProblem(const Plan& plan, const World& world);
 
 // The new cluster gets the plan's copy of the repository's settings, which has no secrets.
 Problem SecretProblem(const Plan& plan, const World& world);
 
-// All of them, for an upgrade. A certificate counts only if the cluster has accepted it as the
-// admin's (Inspection::admin).
+// Those that a closed start does not remove, for an upgrade.
 std::vector<std::string> FindRestoreObstacles(const Plan& upgrade, const World& world);
 
 }  // namespace drover::rollout

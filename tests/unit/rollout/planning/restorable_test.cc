@@ -118,13 +118,16 @@ Harness UpgradeOf(const World& world, const ClusterSpec& spec = HealthySpec()) {
 }
 
 TEST(WayBackTest, ThePlanAndTheOutcomeSayWhatWouldRefuseTheRollback) {
-  Harness open = UpgradeOf(Told(HealthyWorld()));
+  Harness open = UpgradeOf(HealthyWorld());
   EXPECT_THAT(WaysBackAhead(*open.rollout().plan), Contains(HasSubstr("at any time")));
   RunToEnd(open);
   EXPECT_THAT(open.rollout().outcome, Not(Contains(HasSubstr("not possible"))));
 
-  Harness closed = UpgradeOf(HealthyWorld());
-  const auto names_it = Contains(HasSubstr("cluster.initial_cluster_manager_nodes is not"));
+  World world = HealthyWorld();
+  world.contents.repositories = {
+      {.name = "backups", .type = "s3", .settings = {{"secret_key", "x"}}}};
+  Harness closed = UpgradeOf(world);
+  const auto names_it = Contains(HasSubstr("has a secret in its settings"));
   EXPECT_THAT(WaysBackAhead(*closed.rollout().plan), names_it);
   RunToEnd(closed);
   EXPECT_THAT(closed.rollout().outcome, names_it);
@@ -135,21 +138,6 @@ TEST(WayBackTest, ThePlanAndTheOutcomeSayWhatWouldRefuseTheRollback) {
   deleted.world.way_back.emplace();
   deleted.Run();
   EXPECT_THAT(deleted.rollout().outcome, Contains(HasSubstr("is gone from repository backups")));
-}
-
-TEST(WayBackTest, ACertificateCountsOnlyOnceTheClusterHasAcceptedIt) {
-  World world = Told(HealthyWorld());
-  world.cluster.indices.emplace_back().name = ".opendistro_security";
-  ClusterSpec spec = HealthySpec();
-  spec.tls.client_certificate = "/etc/drover/admin.pem";
-  for (const std::optional<bool> admin : {std::optional<bool>(), std::optional(false)}) {
-    world.inspection.admin = admin;
-    EXPECT_THAT(WaysBackAhead(*UpgradeOf(world, spec).rollout().plan),
-                Contains(HasSubstr("has not accepted /etc/drover/admin.pem")));
-  }
-  world.inspection.admin = true;
-  EXPECT_THAT(WaysBackAhead(*UpgradeOf(world, spec).rollout().plan),
-              Contains(HasSubstr("at any time")));
 }
 
 // The snapshot has 1,000 documents, and clients have added 1,134 since.
@@ -223,7 +211,7 @@ TEST_F(SnapshotRollbackTest, AFaultOfDroversOwnIsNotAClusterThatIsDown) {
 }
 
 TEST_F(SnapshotRollbackTest, TellsClientsThatItNeedsTheAdminCertificate) {
-  Plan plan = UndoOf(upgrade_, 3).value();
+  Plan plan = StartingOpen(UndoOf(upgrade_, 3).value());
   plan.spec.auth.username = "admin";
   EXPECT_TRUE(FindCheck(RunUndoChecks(plan, Told(upgrade_.Now())), "B5")->needs_admin_certificate);
 }
