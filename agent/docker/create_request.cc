@@ -1,6 +1,7 @@
 #include "agent/docker/create_request.h"
 
 #include <chrono>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <ranges>
 #include <set>
@@ -198,6 +199,24 @@ StatusOr<std::string> MovedRequest(const std::string& request, const ContainerDe
     if (image != former.image) body["Labels"][kImageNameLabel] = former.image;
     return body.dump();
   });
+}
+
+void AddClosing(ContainerDetail* container) {
+  const auto& labels = container->labels;
+  if (!labels.contains(kClosedLabel)) return;
+  container->closed_port =
+      static_cast<uint16_t>(std::strtoul(labels.at(kClosedLabel).c_str(), nullptr, 10));
+  // A container that release 0.2.0 has closed has the label drover.open-port instead.
+  const auto listed = labels.find(kClosedSettingsLabel);
+  const std::string names = listed == labels.end() ? kHttpPortSetting : listed->second;
+  std::erase_if(container->environment, [&names](const std::string& entry) {
+    return ("," + names + ",").contains("," + entry.substr(0, entry.find('=')) + ",");
+  });
+  for (std::string& entry : container->environment) {
+    if (entry.starts_with(kOpenVariablePrefix)) entry.erase(0, entry.find('=') + 1);
+  }
+  if (const auto port = labels.find("drover.open-port"); port != labels.end())
+    container->environment.push_back(port->second);
 }
 
 StatusOr<std::string> ClosedRequest(const std::string& request, uint16_t port,

@@ -47,6 +47,9 @@ inline constexpr char kJobPageSetting[] = "plugins.jobscheduler.sweeper.page_siz
 StatusOr<std::string> ClosedRequest(const std::string& request, uint16_t port,
                                     const std::map<std::string, std::string>& settings,
                                     const std::vector<ContainerMount>& mounts);
+// Sets the port of a closed container. Its variables become those of the Compose files, because the
+// owner's shell is inferred from them.
+void AddClosing(ContainerDetail* container);
 
 // For a container that only shows that the Engine accepts `request`. It is no part of a project,
 // and its creation neither fills nor relabels a volume.

@@ -125,25 +125,6 @@ void AddSurroundings(const json& object, ContainerDetail* result) {
   }
 }
 
-// The variables are those of the Compose files, because the owner's shell is inferred from them.
-void AddClosing(ContainerDetail* container) {
-  const auto& labels = container->labels;
-  if (!labels.contains(kClosedLabel)) return;
-  container->closed_port =
-      static_cast<uint16_t>(std::strtoul(labels.at(kClosedLabel).c_str(), nullptr, 10));
-  // A container that release 0.2.0 has closed has the label drover.open-port instead.
-  const auto listed = labels.find(kClosedSettingsLabel);
-  const std::string names = listed == labels.end() ? kHttpPortSetting : listed->second;
-  std::erase_if(container->environment, [&names](const std::string& entry) {
-    return ("," + names + ",").contains("," + entry.substr(0, entry.find('=')) + ",");
-  });
-  for (std::string& entry : container->environment) {
-    if (entry.starts_with(kOpenVariablePrefix)) entry.erase(0, entry.find('=') + 1);
-  }
-  if (const auto port = labels.find("drover.open-port"); port != labels.end())
-    container->environment.push_back(port->second);
-}
-
 ContainerDetail ToDetail(const json& object) {
   const json& state = Object(object, "State");
   const json& config = Object(object, "Config");
