@@ -220,12 +220,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   plan.created_by = by;
   if (plan.undo->CopiesWrites() && copier_ != nullptr)
     plan.checks.push_back(rollout::CheckCopy(plan, copier_->Preview(plan, world), world));
-  if (wanted.unattended) {
-    const auto of_plugins =
-        rollout::ChangedPluginIndexes(plan.undo->expected.marks, world.contents.marks);
-    plan.checks.insert(plan.checks.begin(),
-                       rollout::CheckNothingIsLost(plan, *plan.undo, world, of_plugins));
-  }
+  if (wanted.unattended)
+    plan.checks.insert(plan.checks.begin(), rollout::CheckNothingIsLost(plan, *plan.undo, world));
   rollout::AddUnattendedChecks(plan, world, &plan.checks);
   // As they were before the look, which takes its time: what goes on meanwhile makes it stale.
   if (!id.empty()) plan.undo->basis = rollout::BasisOf(*upgrades.Find(id), newest);

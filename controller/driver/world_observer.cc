@@ -1,4 +1,5 @@
 #include "controller/driver/world_observer.h"
+#include "controller/rollout/writes/closed_start.h"
 
 #include <algorithm>
 #include <condition_variable>
@@ -303,7 +304,8 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   if (options.images && !options.returning.empty() && world->way_back &&
       rollout::IsWhole(*world->way_back)) {
     world->restore_validation = opensearch::ValidateRefill(
-        api, *world->way_back, options.way_back.stored, &world->rolled_over);
+        api, *world->way_back, options.way_back.stored, &world->rolled_over,
+        !options.request.Waives(rollout::kClosedStartCheck));
   }
   if (options.request.adopt) FindAdoptable(spec, api, world);
   if (options.repository) ObserveRepository(spec, api, options.register_repository, world);

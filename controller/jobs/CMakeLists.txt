@@ -54,10 +54,13 @@ drover_room(drover_jobs
 
 drover_room(drover_kept_writes
   SOURCES
-    kept_writes/closed_copy.cc
+    kept_writes/closed/closed_copy.cc
+    kept_writes/closed/closed_ending.cc
+    kept_writes/closed/closed_plan.cc
+    kept_writes/closed/closed_shard.cc
+    kept_writes/closed/primary_terms.cc
+    kept_writes/closed/rollovers.cc
     kept_writes/closed_index.cc
-    kept_writes/closed_plan.cc
-    kept_writes/closed_shard.cc
     kept_writes/cluster_objects.cc
     kept_writes/copy_permissions.cc
     kept_writes/copy_run.cc
@@ -66,6 +69,9 @@ drover_room(drover_kept_writes
     kept_writes/keep_run.cc
     kept_writes/lifted_settings.cc
     kept_writes/merge.cc
+    kept_writes/objects/cluster_settings.cc
+    kept_writes/objects/object_copy.cc
+    kept_writes/objects/object_documents.cc
     kept_writes/retained_cluster.cc
     kept_writes/retained_node.cc
     kept_writes/rollback_copier.cc

@@ -222,6 +222,10 @@ struct AllocationExplanation {
   bool primary = false;
 };
 
+// Kind, such as "ISM policy" → ID → a number that changes when a user edits it. No value: that kind
+// could not be read.
+using PluginObjects = std::map<std::string, std::optional<std::map<std::string, uint64_t>>>;
+
 struct ClusterObservation {
   Time at{};
   std::vector<EndpointView> endpoints;
@@ -254,9 +258,8 @@ struct ClusterObservation {
   std::string tasks_error;  // why `tasks` may be incomplete
   // Node name → why it rejects requests. Only where it was asked for. `nodes` may lack such a node.
   std::map<std::string, std::string> rejections;
-  // With IndexView::operations. Kind, such as "ISM policy" → ID → a number that changes when a user
-  // edits it. No value: that kind could not be read.
-  std::map<std::string, std::optional<std::map<std::string, uint64_t>>> plugin_objects;
+  // With IndexView::operations: the kinds whose indexes also change by themselves.
+  PluginObjects plugin_objects;
 
   const NodeView* NodeNamed(const std::string& name) const;
   const NodeView* NodeWithId(const std::string& id) const;

@@ -168,6 +168,12 @@ class ClusterApi {
   // FAILED_PRECONDITION if it has, but another endpoint does not answer.
   virtual Status ReloadSecurity() { return OkStatus(); }
 
+  // See settings_versions.h.
+  virtual StatusOr<std::vector<std::string>> RaiseSettingsVersions(
+      const std::map<std::string, uint64_t>& /*used*/) {
+    return std::vector<std::string>();
+  }
+
   // Inspection::admin alone.
   virtual std::optional<bool> IsAdmin() { return std::nullopt; }
 

@@ -6,6 +6,7 @@
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_snapshots.h"
+#include "controller/opensearch/plugin_objects.h"
 #include "controller/opensearch/snapshots/repositories.h"
 #include "controller/opensearch/write_marks.h"
 
@@ -142,6 +143,7 @@ rollout::ClusterContents ReadContents(RestClient& client, bool count) {
   rollout::ClusterContents contents;
   ReadMetadata(client, &contents);
   contents.marks = ReadWriteMarks(client, Checkpoint::kGlobal).value_or(rollout::WriteMarks());
+  if (contents.marks.is_read) contents.objects = ReadPluginObjects(client, contents.marks);
   if (count) contents.documents = CountAfterRefresh(client);
   const auto registered = AskJson(client, {.path = "/_snapshot"});
   contents.repositories_error = registered.ok() ? "" : Message(registered.status());

@@ -1,4 +1,6 @@
 #include "controller/opensearch/inspect.h"
+#include "common/base/closed_subject.h"
+#include "controller/model/agent_endpoint.h"
 
 #include <algorithm>
 #include <cctype>
@@ -178,10 +180,16 @@ rollout::Security ReadSecurity(RestClient& client, const rollout::ClusterObserva
 }  // namespace
 
 std::optional<bool> IsAdmin(RestClient& client) {
-  if (client.spec().tls.client_certificate.empty()) return std::nullopt;
+  if (client.spec().tls.client_certificate.empty() &&
+      std::ranges::none_of(client.spec().endpoints, rollout::IsClosedEndpoint))
+    return std::nullopt;
   const nlohmann::json identity = AskOrNull(client, "/_plugins/_security/whoami");
   const nlohmann::json& admin = At(identity, {"is_admin"});
-  return admin.is_null() ? std::nullopt : std::optional<bool>(Truth(admin));
+  if (!admin.is_null()) return Truth(admin);
+  // 1.x lacks that API.
+  const nlohmann::json tls = AskOrNull(client, "/_opendistro/_security/sslinfo");
+  if (At(tls, {"principal"}) == std::string("CN=") + kClosedSubject) return true;
+  return std::nullopt;
 }
 
 Inspection InspectCluster(RestClient& client, const rollout::ClusterObservation& seen) {

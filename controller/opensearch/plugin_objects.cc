@@ -1,79 +1,161 @@
 #include "controller/opensearch/plugin_objects.h"
 
-#include <algorithm>
-#include <array>
-#include <cstdlib>
-#include <nlohmann/json.hpp>
+#include <absl/strings/escaping.h>
 
-#include "controller/model/ism_index.h"
+#include <algorithm>
+#include <cstdlib>
+#include <functional>
+#include <optional>
+#include <string_view>
+
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
-#include "controller/rollout/planning/inventory.h"
 
 namespace drover::opensearch {
 namespace {
 
-// The plugins' own APIs also work where the Security plugin hides their indexes.
-struct PluginObjectKind {
-  const char* name;
-  const char* index;
-  const char* path;
-  const char* body;
-  const char* list;  // a JSON pointer into the answer
-  // Comma-separated pointers into an object. Only a user's edit changes these: another version may
-  // print further defaults, and both Drover and the plugins start and stop jobs.
-  const char* revision;
-};
+using nlohmann::json;
+using rollout::ObjectKind;
 
-constexpr std::array<PluginObjectKind, 5> kPluginObjectKinds = {{
-    {"ISM policy", rollout::kIsmIndex, "/_plugins/_ism/policies?size=10000", "", "/policies",
-     "/_seq_no"},
-    {"snapshot policy", rollout::kIsmIndex, "/_plugins/_sm/policies?size=10000", "", "/policies",
-     "/sm_policy/creation,/sm_policy/deletion,/sm_policy/snapshot_config,/sm_policy/notification"},
-    {"rollup job", rollout::kIsmIndex, "/_plugins/_rollup/jobs?size=10000", "", "/rollups",
-     "/rollup/description,/rollup/page_size,/rollup/target_index"},
-    {"transform job", rollout::kIsmIndex, "/_plugins/_transform?size=10000", "", "/transforms",
-     "/transform/description,/transform/page_size,/transform/target_index"},
-    {"log type", rollout::kLogTypesIndex, "/_plugins/_security_analytics/logtype/_search",
-     R"({"size":10000,"query":{"match":{"source":"Custom"}}})", "/hits/hits",
-     "/_source/name,/_source/description,/_source/category"},
-}};
-
-const nlohmann::json& AtPointer(const nlohmann::json& value, const std::string& text) {
-  static const nlohmann::json none;
-  const nlohmann::json::json_pointer pointer(text);
+const json& AtPointer(const json& value, std::string_view text) {
+  static const json none;
+  const json::json_pointer pointer{std::string(text)};
   return value.contains(pointer) ? value.at(pointer) : none;
 }
 
-std::optional<std::map<std::string, uint64_t>> ReadPluginObjects(RestClient& client,
-                                                                 const PluginObjectKind& kind) {
-  const StatusOr<nlohmann::json> answer = AskJson(client, {.path = kind.path, .body = kind.body});
-  if (!answer.ok() || !AtPointer(*answer, kind.list).is_array()) return std::nullopt;
-  std::map<std::string, uint64_t> objects;
-  for (const nlohmann::json& object : AtPointer(*answer, kind.list)) {
-    std::string revision;
-    for (const std::string& pointer : Texts(kind.revision))
-      revision += Dump(AtPointer(object, pointer));
-    objects[Text(At(object, {"_id"}))] =
-        std::strtoull(rollout::Checksum(revision).c_str(), nullptr, 16);
+bool IsOfSecurity(const ObjectKind& kind) { return kind.IsIn(rollout::kSecurityIndex); }
+
+json DecodeSecurity(const ObjectKind& kind, const json& source) {
+  std::string text;
+  absl::Base64Unescape(Text(AtPointer(source, kind.documents)), &text);
+  return ParseJson(text);
+}
+
+// A plugin fills in false and empty values when it writes an object again.
+json WithoutEmptyValues(const json& value) {
+  if (!value.is_object()) return value == false || value == "" || value.empty() ? json() : value;
+  json filled;
+  for (const auto& [name, member] : value.items()) {
+    if (json rest = WithoutEmptyValues(member); !rest.is_null()) filled[name] = std::move(rest);
+  }
+  return filled;
+}
+
+uint64_t RevisionOf(const std::string& text) {
+  return std::strtoull(rollout::Checksum(text).c_str(), nullptr, 16);
+}
+
+ObjectRevisions ObjectsByName(const json& named) {
+  ObjectRevisions objects;
+  for (const auto& [name, object] : named.items()) {
+    // A static one is part of the plugin.
+    if (name != "_meta" && At(object, {"static"}) != true)
+      objects[name] = std::hash<json>()(WithoutEmptyValues(object));
   }
   return objects;
 }
 
+uint64_t RevisionOf(const ObjectKind& kind, const json& source) {
+  // A list of policies has that.
+  if (*kind.parts == '\0')
+    return RevisionOf(Dump(source.contains("_seq_no") ? source["_seq_no"] : source));
+  std::string parts;
+  for (const std::string& pointer : Texts(kind.parts)) parts += Dump(AtPointer(source, pointer));
+  return RevisionOf(parts);
+}
+
+// Whether an index of the kind has a started primary; no value if there is no such index.
+using FindKind = std::function<std::optional<bool>(const ObjectKind&)>;
+
+rollout::PluginObjects ReadKinds(RestClient& client, bool only_housekeeping, const FindKind& find) {
+  rollout::PluginObjects all;
+  bool may_list_users = true;  // each refusal is an entry in the audit log
+  for (const ObjectKind& kind : rollout::ObjectKinds()) {
+    if (*kind.path == '\0' || !kind.is_recorded ||
+        (only_housekeeping && !rollout::IsHousekeepingIndex(kind.indexes)))
+      continue;
+    auto& objects = all[kind.Key()];
+    const std::optional<bool> is_started = find(kind);
+    if (!is_started) objects.emplace();
+    // A search would wait for the primary.
+    if (is_started != true || (IsOfSecurity(kind) && !may_list_users)) continue;
+    if (auto listed = ListObjects(client, kind); listed.ok()) objects = *std::move(listed);
+    if (IsOfSecurity(kind)) may_list_users = objects.has_value();
+  }
+  return all;
+}
+
 }  // namespace
 
-void AddPluginObjects(RestClient& client, rollout::ClusterObservation* seen) {
-  for (const PluginObjectKind& kind : kPluginObjectKinds) {
-    const auto index = std::ranges::find(seen->indices, kind.index, &rollout::IndexView::name);
-    auto& objects = seen->plugin_objects[kind.name];
-    if (index == seen->indices.end()) {
-      objects.emplace();
-    } else {
-      // Without a count its primary has not started, and a search would wait for it.
-      objects = index->operations ? ReadPluginObjects(client, kind) : std::nullopt;
-    }
+const ObjectKind& KindOf(const std::string& index, const json& source) {
+  const auto fits = [&source](std::string_view selector) {
+    const size_t equals = selector.find('=');
+    const json& value = AtPointer(source, selector.substr(0, equals));
+    return equals == std::string::npos ? !value.is_null()
+                                       : value == std::string(selector.substr(equals + 1));
+  };
+  const std::vector<const ObjectKind*> kinds = rollout::KindsIn(index);
+  return **std::ranges::find_if(kinds, [&](const ObjectKind* kind) {
+    return kind == kinds.back() || std::ranges::any_of(Texts(kind->documents), fits);
+  });
+}
+
+ObjectRevisions ObjectsIn(const ObjectKind& kind, const std::string& id, const json& source) {
+  if (*kind.documents != '\0' && IsOfSecurity(kind)) {
+    ObjectRevisions objects = ObjectsByName(DecodeSecurity(kind, source));
+    // A newer version adds documents that have only defaults.
+    if (!kind.is_recorded && objects["config"] == std::hash<json>()(json()))
+      objects.erase("config");
+    return objects;
   }
+  // The ID of a job is the UUID of its index.
+  const std::string index = Text(At(source, {"managed_index", "index"}));
+  return {{index.empty() ? id : index, RevisionOf(kind, source)}};
+}
+
+bool IsDisabledFeature(const ObjectKind& kind, const json& source) {
+  return IsOfSecurity(kind) && !kind.is_recorded &&
+         AtPointer(DecodeSecurity(kind, source), "/config/enabled") == false;
+}
+
+StatusOr<ObjectRevisions> ListObjects(RestClient& client, const ObjectKind& kind) {
+  const RestRequest request{.path = kind.path, .body = kind.body};
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
+  const json parsed = ParseJson(answer.body);
+  const json& list = AtPointer(parsed, kind.list);
+  if (answer.status >= 400 || (*kind.list == '\0' ? !list.is_object() : !list.is_array()))
+    return FailedPrecondition("GET " + request.path + " answers " + std::to_string(answer.status));
+  if (list.is_object()) return ObjectsByName(list);
+  ObjectRevisions objects;
+  for (const json& item : list) {
+    const json& source = item.contains("_source") ? item["_source"] : item;
+    const std::string index = Text(At(item, {"_index"}));
+    if (!rollout::HasSavedObjects(index) || &KindOf(index, source) == &kind)
+      objects[Text(At(item, {"_id"}))] = RevisionOf(kind, source);
+  }
+  return objects;
+}
+
+rollout::PluginObjects ReadPluginObjects(RestClient& client, const rollout::WriteMarks& marks) {
+  return ReadKinds(client, /*only_housekeeping=*/false, [&marks](const ObjectKind& kind) {
+    std::optional<bool> is_started;
+    for (const auto& [name, index] : marks.indexes) {
+      if (kind.IsIn(name))
+        is_started = is_started.value_or(true) && !marks.Of(name, 0).history.empty();
+    }
+    return is_started;
+  });
+}
+
+void AddPluginObjects(RestClient& client, rollout::ClusterObservation* seen) {
+  seen->plugin_objects =
+      ReadKinds(client, /*only_housekeeping=*/true, [seen](const ObjectKind& kind) {
+        const auto index =
+            std::ranges::find(seen->indices, kind.indexes, &rollout::IndexView::name);
+        return index == seen->indices.end() ? std::nullopt
+                                            : std::optional(index->operations.has_value());
+      });
 }
 
 }  // namespace drover::opensearch

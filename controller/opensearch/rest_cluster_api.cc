@@ -23,6 +23,7 @@
 #include "controller/opensearch/retry_shards.h"
 #include "controller/opensearch/security_check.h"
 #include "controller/opensearch/settings_calls.h"
+#include "controller/opensearch/settings_versions.h"
 #include "controller/opensearch/snapshots/data_streams.h"
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/opensearch/snapshots/repositories.h"
@@ -165,6 +166,11 @@ class RestClusterApi final : public ClusterApi {
       AddIndexOperations(ParseJson(answer->body), seen->indices);
     }
     AddPluginObjects(client_, seen);
+  }
+
+  StatusOr<std::vector<std::string>> RaiseSettingsVersions(
+      const std::map<std::string, uint64_t>& used) override {
+    return opensearch::RaiseSettingsVersions(client_, used);
   }
 
   Status Flush() override {

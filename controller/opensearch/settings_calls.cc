@@ -75,14 +75,14 @@ Status PutSettings(RestClient& client, const SettingChanges& persistent,
 }
 
 // In one request, because some are valid only together, such as the disk watermarks.
-StatusOr<std::vector<std::string>> RestoreTransientSettings(
-    RestClient& client, std::map<std::string, std::string> settings) {
+StatusOr<std::vector<RejectedSettings>> PutAcceptedSettings(RestClient& client, const char* kind,
+                                                            nlohmann::json settings) {
   constexpr long kBadRequest = 400;
-  std::vector<std::string> refusals;
+  std::vector<RejectedSettings> refusals;
   while (!settings.empty()) {
     const RestRequest request{.method = "PUT",
                               .path = "/_cluster/settings",
-                              .body = Dump({{"transient", settings}}),
+                              .body = Dump({{kind, settings}}),
                               .timeout = kSettingsTimeout};
     DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
     if (answer.status < kBadRequest) break;
@@ -90,15 +90,23 @@ StatusOr<std::vector<std::string>> RestoreTransientSettings(
     if (answer.status != kBadRequest || reason.find("[archived.") != std::string::npos)
       return FailureStatus(request, answer);
     std::vector<std::string> named, all;
-    for (const auto& [name, value] : settings) {
+    for (const auto& [name, value] : settings.items()) {
       all.push_back(name);
       if (reason.find("[" + name + "]") != std::string::npos) named.push_back(name);
     }
-    const std::vector<std::string>& rejected = named.empty() ? all : named;
-    refusals.push_back("not set again: transient " + ListInWords(rejected) + ": " + reason);
-    for (const std::string& name : rejected) settings.erase(name);
+    refusals.push_back({named.empty() ? all : named, reason});
+    for (const std::string& name : refusals.back().names) settings.erase(name);
   }
   return refusals;
+}
+
+StatusOr<std::vector<std::string>> RestoreTransientSettings(
+    RestClient& client, std::map<std::string, std::string> settings) {
+  DROVER_ASSIGN_OR_RETURN(const auto refusals, PutAcceptedSettings(client, "transient", settings));
+  std::vector<std::string> sentences;
+  for (const auto& [names, reason] : refusals)
+    sentences.push_back("not set again: transient " + ListInWords(names) + ": " + reason);
+  return sentences;
 }
 
 StatusOr<std::vector<std::string>> ClearArchivedSettings(RestClient& client) {

@@ -45,6 +45,7 @@ StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint chec
     mark.is_system = Truth(At(index, {"system"}));
     for (const char* part : {"mapping_version", "settings_version", "aliases_version"})
       mark.revision += Unsigned(At(index, {part}));
+    mark.settings_version = Unsigned(At(index, {"settings_version"}));
     mark.created = Unsigned(At(index, {"settings", "index", "creation_date"}));
     for (size_t shard = 0; shard < At(index, {"primary_terms"}).size(); ++shard) {
       const std::string number = std::to_string(shard);

@@ -186,6 +186,7 @@ drover_room(drover_rollout
     route/situation.cc
     route/image_choice.cc
     writes/automatic_revert.cc
+    writes/changed_objects.cc
     writes/closed_start.cc
     writes/planned_copy.cc
     writes/unkept_history.cc

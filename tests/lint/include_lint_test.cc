@@ -100,7 +100,7 @@ const std::vector<Room> kRooms = {
     // x509_vfy.h: the numbers by which curl reports why a certificate was refused.
     {"controller/opensearch",
      {"common/base/", "common/tunnel/protocol.h", "controller/fleet/tunnels.h", "controller/model/",
-      "controller/rollout/", "curl/", "nlohmann/", "openssl/x509_vfy.h"}},
+      "controller/rollout/", "absl/strings/", "curl/", "nlohmann/", "openssl/x509_vfy.h"}},
     // fleet/agents.h, leftovers.h and fleet_admin.h are interfaces of plain structs.
     {"controller/driver",
      {"common/base/", "common/health/", "common/crypto/", "controller/model/",

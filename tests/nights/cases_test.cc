@@ -124,11 +124,11 @@ TEST_F(NightTest, RollsBackACrashWithTheWrites) {
   EXPECT_EQ(site_.world.cluster.Documents(), site_.acknowledged);
 }
 
-TEST_F(NightTest, ANewSettingIsALossToo) {
+TEST_F(NightTest, ANewSettingDoesNotHoldTheRollbackUp) {
   Publish(Defect::kCrashesSoon);
   drover_.DroverFor(2min, command_);
   site_.world.cluster.settings["search.max_buckets"] = "9";
-  Expect(5, "loses the changes to setting search.max_buckets");
+  Expect(6, "rolled back");
 }
 
 TEST_F(NightTest, AWriteDuringTheRollbacksTrialIsKept) {

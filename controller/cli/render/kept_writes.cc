@@ -11,7 +11,7 @@ namespace drover::cli {
 Lines RenderKeptWrites(const control::v1::KeepWritesResponse& ending, const std::string& again,
                        const View& view) {
   uint64_t created = 0, updated = 0, deleted = 0, present = 0;
-  std::vector<std::string> system, gone, superseded;
+  std::vector<std::string> gone, superseded;
   Lines failures, out;
   for (const control::v1::KeptIndex& index : ending.indexes()) {
     created += index.created();
@@ -20,8 +20,7 @@ Lines RenderKeptWrites(const control::v1::KeepWritesResponse& ending, const std:
     present += index.present();
     if (index.superseded() > 0)
       superseded.push_back(std::to_string(index.superseded()) + " in " + index.name());
-    if (index.is_system() || index.was_deleted())
-      (index.is_system() ? system : gone).push_back(index.name());
+    if (index.was_deleted()) gone.push_back(index.name());
     if (index.reason().empty()) continue;
     const std::string count = index.not_kept() == 0
                                   ? "some changes"
@@ -42,10 +41,10 @@ Lines RenderKeptWrites(const control::v1::KeepWritesResponse& ending, const std:
     if (!value.empty() && value != "0")
       AppendWrapped(out, label + ": " + value, 2, Tone::kPlain, view);
   };
+  note("also kept", ListInWords({ending.objects().begin(), ending.objects().end()}));
   note("already there", std::to_string(present));
   note("left as clients have written them since the rollback", Joined(superseded, ", "));
   note("deleted on the newer version, but not deleted again", Joined(gone, ", "));
-  note("not copied, because they belong to their version", Joined(system, ", "));
   if (std::ranges::any_of(ending.indexes(), &control::v1::KeptIndex::can_retry))
     note("If you can remove the cause, continue with", again);
   if (!ending.is_complete())

@@ -18,20 +18,23 @@ namespace {
 using nlohmann::json;
 using opensearch::At;
 
-struct ObjectKind {
+struct MetadataKind {
   const char *name, *path;
   const char *section, *list;  // where the metadata has them; `list` may be null
+  const char* options = "";    // of its creation
 };
 
 // An object can use those of the kinds before its own.
-constexpr std::array kObjectKinds = {
-    ObjectKind{"stored script", "/_scripts/", "stored_scripts", nullptr},
-    ObjectKind{"ingest pipeline", "/_ingest/pipeline/", "ingest", "pipeline"},
-    ObjectKind{"search pipeline", "/_search/pipeline/", "search_pipeline", "pipeline"},
-    ObjectKind{"component template", "/_component_template/", "component_template",
-               "component_template"},
-    ObjectKind{"index template", "/_index_template/", "index_template", "index_template"},
-    ObjectKind{"legacy template", "/_template/", "templates", nullptr}};
+constexpr std::array kMetadataKinds = {
+    MetadataKind{"stored script", "/_scripts/", "stored_scripts", nullptr},
+    MetadataKind{"ingest pipeline", "/_ingest/pipeline/", "ingest", "pipeline"},
+    MetadataKind{"search pipeline", "/_search/pipeline/", "search_pipeline", "pipeline"},
+    MetadataKind{"component template", "/_component_template/", "component_template",
+                 "component_template"},
+    MetadataKind{"index template", "/_index_template/", "index_template", "index_template"},
+    MetadataKind{"legacy template", "/_template/", "templates", nullptr},
+    // An unreachable one must not hold up a rollback.
+    MetadataKind{"repository", "/_snapshot/", "repositories", nullptr, "?verify=false"}};
 
 bool IsTemplateOfPlugin(const json& object) {
   std::vector<std::string> patterns = opensearch::Texts(At(object, {"index_patterns"}));
@@ -40,15 +43,17 @@ bool IsTemplateOfPlugin(const json& object) {
 }
 
 // By name: the body of the request that creates it.
-std::map<std::string, json> ObjectsOf(const ObjectKind& kind, const json& metadata) {
+std::map<std::string, json> ObjectsOf(const MetadataKind& kind, const json& metadata) {
   const json& section = At(metadata, {kind.section});
   const json& list = kind.list == nullptr ? section : At(section, {kind.list});
   std::map<std::string, json> objects;
   for (const auto& [name, object] : list.items()) {
     if (list.is_array()) {
       objects[opensearch::Text(At(object, {"id"}))] = At(object, {"config"});
-    } else if (&kind == kObjectKinds.data()) {
+    } else if (&kind == kMetadataKinds.data()) {
       objects[name] = {{"script", object}};
+    } else if (&kind == &kMetadataKinds.back()) {
+      objects[name] = {{"type", At(object, {"type"})}, {"settings", At(object, {"settings"})}};
     } else if (!IsTemplateOfPlugin(object) && name != kOwnTemplate) {
       json& body = objects[name] = object;
       if (const json& typed = At(object, {"mappings", "_doc"}); !typed.is_null())
@@ -73,8 +78,8 @@ class ObjectMatcher {
     for (size_t before = SIZE_MAX; before > 0;) {
       refused_.clear();
       DROVER_ASSIGN_OR_RETURN(const json present, ReadClusterObjects(live_));
-      for (const ObjectKind& kind : kObjectKinds) DROVER_RETURN_IF_ERROR(Put(kind, present));
-      for (const ObjectKind& kind : kObjectKinds | std::views::reverse)
+      for (const MetadataKind& kind : kMetadataKinds) DROVER_RETURN_IF_ERROR(Put(kind, present));
+      for (const MetadataKind& kind : kMetadataKinds | std::views::reverse)
         DROVER_RETURN_IF_ERROR(Delete(kind, present));
       before = refused_.size() < before ? refused_.size() : 0;
     }
@@ -86,16 +91,17 @@ class ObjectMatcher {
   }
 
  private:
-  Status Send(const char* method, const ObjectKind& kind, const std::string& name,
+  Status Send(const char* method, const MetadataKind& kind, const std::string& name,
               const json& body = {}) {
-    Status sent = ChangeDefinition(live_, method, kind.path + opensearch::Escape(name), body);
+    Status sent = ChangeDefinition(
+        live_, method, kind.path + opensearch::Escape(name) + (body.is_null() ? "" : kind.options),
+        body);
     if (sent.ok() || sent.code() == StatusCode::kUnavailable) return sent;
-    // The reason can quote the definition, and that can hold secrets.
     // The rest of the answer may quote a secret.
     std::string unknown;
     RE2::PartialMatch(
         Message(sent),
-        R"(((?:unknown (?:setting|parameter)|No handler for type|No processor type exists with name) \[[\w.]+\]))",
+        R"(((?:unknown (?:setting|parameter)|unsupported lang|No handler for type|No processor type exists with name) \[[\w.]+\]))",
         &unknown);
     refused_[kind.name + (" " + name)] = sent.code() == StatusCode::kPermissionDenied
                                              ? "Drover's user may not change it"
@@ -105,7 +111,7 @@ class ObjectMatcher {
     return OkStatus();
   }
 
-  Status Put(const ObjectKind& kind, const json& present) {
+  Status Put(const MetadataKind& kind, const json& present) {
     const std::map<std::string, json> own = ObjectsOf(kind, present);
     for (const auto& [name, body] : ObjectsOf(kind, retained_)) {
       if (own.contains(name) && own.at(name) == body) continue;
@@ -118,7 +124,7 @@ class ObjectMatcher {
     return OkStatus();
   }
 
-  Status Delete(const ObjectKind& kind, const json& present) {
+  Status Delete(const MetadataKind& kind, const json& present) {
     if (changes_ == ObjectChanges::kOnlyAdd) return OkStatus();
     const std::map<std::string, json> wanted = ObjectsOf(kind, retained_);
     for (const auto& [name, body] : ObjectsOf(kind, present)) {

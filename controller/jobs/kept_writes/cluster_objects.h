@@ -1,4 +1,5 @@
-// Gives the restored cluster the templates, pipelines and stored scripts of the retained one.
+// Gives the restored cluster the templates, pipelines, scripts and repositories of the retained
+// one.
 
 #ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLUSTER_OBJECTS_H_
 #define DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLUSTER_OBJECTS_H_

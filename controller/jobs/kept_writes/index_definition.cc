@@ -112,6 +112,15 @@ StatusOr<std::string> AddAliases(RestClient& live, const IndexDefinition& retain
   return rolled_over;
 }
 
+// Its date pattern, if that still gives its name.
+StatusOr<std::string> NameToCreate(RestClient& live, const IndexDefinition& retained) {
+  const std::string pattern = Text(At(retained.settings, {kProvidedName}));
+  if (!pattern.starts_with('<')) return retained.name;
+  DROVER_ASSIGN_OR_RETURN(const auto answer, live.Call({.path = "/" + Escape(pattern)}));
+  const bool fits = At(opensearch::ParseJson(answer.body), {"error", "index"}) == retained.name;
+  return fits ? pattern : retained.name;
+}
+
 // k-NN 2.x returns byte and binary vectors in Base64, and hides the routing of hits until 3.3.2.
 StatusOr<std::string> WhyVectorsDiffer(RestClient& client, const IndexDefinition& index) {
   if (!opensearch::Truth(At(index.settings, {kDerivedVectors}))) return "";
@@ -284,9 +293,10 @@ Status CreateIndex(RestClient& live, const IndexDefinition& retained,
                    const rollout::Version& version, std::vector<std::string>* omissions) {
   json aliases = json::object();
   DROVER_ASSIGN_OR_RETURN(const std::string alias, AddAliases(live, retained, &aliases));
+  DROVER_ASSIGN_OR_RETURN(const std::string name, NameToCreate(live, retained));
   // A rollover also tells ISM that the previous index has had one.
   const std::string path =
-      (alias.empty() ? "" : "/" + Escape(alias) + "/_rollover") + "/" + Escape(retained.name);
+      (alias.empty() ? "" : "/" + Escape(alias) + "/_rollover") + "/" + Escape(name);
   const auto create = [&](json body) {
     body.update(aliases);
     return ChangeDefinition(live, alias.empty() ? "PUT" : "POST", path, body);

@@ -16,6 +16,7 @@ namespace drover::jobs {
 
 inline constexpr char kDerivedVectors[] = "index.knn.derived_source.enabled";
 inline constexpr char kFinalPipeline[] = "index.final_pipeline";
+inline constexpr char kProvidedName[] = "index.provided_name";  // with its date pattern, if any
 inline constexpr char kClosedSetting[] = "index.verified_before_close";  // a closed index has it
 
 struct IndexDefinition {

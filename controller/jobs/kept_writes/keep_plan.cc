@@ -12,6 +12,7 @@
 #include "controller/model/agent_protocol.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/writes/closed_start.h"
 #include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
@@ -43,6 +44,7 @@ Status PreviewChanges(opensearch::RestClient& live, const rollout::WriteMarks& m
   for (const auto& [name, changed] : ChooseShards(marks, {now})) {
     if (changed.is_system || changed.is_deleted) continue;
     DROVER_ASSIGN_OR_RETURN(const IndexDefinition index, ReadDefinition(live, name));
+    if (opensearch::IsRollup(index.settings)) continue;
     DROVER_ASSIGN_OR_RETURN(std::string why, WhyNotExact(live, WithoutObstacles(index)));
     if (why.empty() && !changed.is_rewound) why = changed.gap;
     if (why.empty()) continue;
@@ -105,7 +107,7 @@ rollout::CopyPreview PreviewCopy(const Parts& parts, const rollout::Plan& plan,
   if (status.ok() && plan.undo && world.cluster_error.empty()) {
     const std::shared_ptr<opensearch::RestClient> live = parts.rest_client(plan.spec);
     live->Bind({.uuid = world.cluster.cluster_uuid});
-    status = CheckCopyPermissions(*live, world.cluster);
+    if (!PlansClosedStart(plan)) status = CheckCopyPermissions(*live, world.cluster);
     preview.needs_admin_certificate = status.code() == StatusCode::kPermissionDenied;
     // The cluster may be one that an earlier attempt has filled.
     // What cannot be read now, the copy finds out.
@@ -133,6 +135,7 @@ StatusOr<KeepPlan> PlanKeepWrites(const Parts& parts, const std::string& cluster
   }
   const rollout::Undo& undo = *rollback->plan->undo;
   plan.writes = rollback->writes;
+  plan.cleanup = rollback->cleanup;
   plan.marks = MarksOfBackup(*rollback);
   plan.shown.set_rollback(rollback->id.str());
   plan.shown.set_is_complete(plan.writes.state() == rollout::WritesState::kKept ||

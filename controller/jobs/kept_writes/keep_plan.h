@@ -23,6 +23,7 @@ struct KeepPlan {
   rollout::Watermark watermark = {};
   rollout::WriteMarks marks = {};
   rollout::RetainedWrites writes = {};
+  rollout::PendingCleanup cleanup = {};  // the rollback's
   std::vector<RetainedSource> sources = {};
 
   [[nodiscard]] bool HasFinished(const std::string& index) const {

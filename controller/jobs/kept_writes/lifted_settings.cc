@@ -6,7 +6,6 @@
 #include "common/base/words.h"
 #include "controller/jobs/kept_writes/closed_index.h"
 #include "controller/jobs/kept_writes/cluster_objects.h"
-#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -32,7 +31,7 @@ Status ReturnTo(opensearch::RestClient& live, IndexDefinition index, const json&
 Status RecordLiftedSettings(opensearch::RestClient& live, const RetainedState& retained) {
   json lifted;
   for (const auto& [name, index] : retained.indexes) {
-    if (IsSystemIndex(name, retained.marks.indexes.at(name))) continue;
+    if (!retained.IsCopied(name)) continue;
     const json others = WithoutObstacles(index).settings;
     for (const auto& [setting, value] : index.settings.items()) {
       if (!others.contains(setting) && setting != kMetadataBlock) lifted[name][setting] = value;

@@ -11,11 +11,11 @@
 #include "controller/jobs/kept_writes/cluster_objects.h"
 #include "controller/jobs/kept_writes/lifted_settings.h"
 #include "controller/jobs/kept_writes/not_kept.h"
+#include "controller/jobs/kept_writes/objects/cluster_settings.h"
+#include "controller/jobs/kept_writes/objects/object_copy.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
-#include "controller/rollout/rollback/lost_writes.h"
-#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -40,7 +40,8 @@ struct Activity {
 
 class Merger {
  public:
-  explicit Merger(const CopyJob& job) : plan_(job.plan), retained_(job.retained), run_(job) {}
+  explicit Merger(const CopyJob& job)
+      : job_(job), plan_(job.plan), retained_(job.retained), run_(job) {}
 
   StatusOr<KeepWritesResponse> Run() {
     DROVER_RETURN_IF_ERROR(ReturnLiftedSettings(*plan_.live, &results_));
@@ -48,6 +49,12 @@ class Merger {
     DROVER_ASSIGN_OR_RETURN(live_, ReadWriteMarks(*plan_.live, opensearch::Checkpoint::kLocal));
     DROVER_RETURN_IF_ERROR(
         MatchClusterObjects(*plan_.live, state->metadata, ObjectChanges::kOnlyAdd, &results_));
+    DROVER_RETURN_IF_ERROR(
+        MatchClusterSettings(plan_, state->settings, SettingsToMatch::kOnlyMissing, &results_));
+    // A new index gets its job from the policies that are there by then.
+    const ObjectCopyOrder objects{job_, run_, *state, /*is_open=*/true};
+    DROVER_RETURN_IF_ERROR(run_.Explain(CopyObjects(objects, &objects_)));
+    DROVER_RETURN_IF_ERROR(run_.Explain(CopyJobs(objects, &objects_)));
     // No client has deleted an index that was missing at the opening, so it is copied whole.
     const rollout::RetainedWrites& writes = plan_.writes;
     std::erase_if(backup_.indexes, [&writes](const auto& one) {
@@ -55,13 +62,12 @@ class Merger {
     });
     ShardsToCopy shards;
     for (const auto& [name, changed] : ChangesOf(*state)) {
-      if (plan_.HasFinished(name) || (changed.is_system && rollout::IsHousekeepingIndex(name)) ||
-          (changed.is_deleted && !live_.indexes.contains(name)))
+      if (plan_.HasFinished(name) || changed.is_system ||
+          (changed.is_deleted ? !live_.indexes.contains(name) || IsAuditLog(name)
+                              : state->indexes.contains(name) && !state->IsCopied(name)))
         continue;
       KeptIndex& result = results_[name];
-      result.set_is_system(changed.is_system);
       result.set_was_deleted(changed.is_deleted);
-      if (changed.is_system) continue;
       if (!changed.gap.empty()) NoteNotKept(changed.gap, 0, false, &result);
       for (const ChangedShard& shard : changed.shards) {
         shards.emplace_back(name, shard);
@@ -70,6 +76,7 @@ class Merger {
     }
     DROVER_RETURN_IF_ERROR(run_.Explain(
         run_.ForEachShard(std::move(shards), std::bind_front(&Merger::KeepShard, this))));
+    DROVER_RETURN_IF_ERROR(run_.Explain(CopyJobs(objects, &objects_)));
     return Conclude(*state);
   }
 
@@ -81,7 +88,7 @@ class Merger {
       const auto before = backup_.indexes.find(name);
       const std::optional<size_t> node = NewestCopy(state.nodes, {name, 0}, index.uuid);
       if (changes.contains(name) || before == backup_.indexes.end() || !node ||
-          before->second.revision == index.revision || IsSystemIndex(name, index))
+          before->second.revision == index.revision || !state.IsCopied(name))
         continue;
       changes[name].shards = {
           {0, *node, backup_.Of(name, 0), state.nodes[*node].marks.Of(name, 0)}};
@@ -202,7 +209,9 @@ class Merger {
     for (const std::string& target : targets_)
       plan_.live->Call({.method = "POST", .path = "/" + opensearch::Escape(target) + "/_refresh"})
           .IgnoreError();
-    for (const auto& [name, activity] : activities_) JudgeActivity(activity, &results_[name]);
+    for (const auto& [name, activity] : activities_) {
+      if (!IsAuditLog(name)) JudgeActivity(activity, &results_[name]);
+    }
     for (const rollout::Loss& loss : plan_.writes.copy().losses) {
       const bool is_index =
           state.marks.indexes.contains(loss.object) || live_.indexes.contains(loss.object);
@@ -214,6 +223,7 @@ class Merger {
     KeepWritesResponse ending = plan_.shown;
     ending.clear_notes();
     ending.set_is_complete(true);
+    for (const std::string& count : rollout::DescribeCounts(objects_)) ending.add_objects(count);
     for (auto& [name, result] : results_) {
       result.set_name(name);
       if (!result.reason().empty()) ending.set_is_complete(false);
@@ -225,6 +235,7 @@ class Merger {
     return ending;
   }
 
+  const CopyJob& job_;
   const KeepPlan& plan_;
   RetainedCluster& retained_;
   CopyRun run_;
@@ -232,6 +243,7 @@ class Merger {
   rollout::WriteMarks backup_ = plan_.marks;
   rollout::WriteMarks live_;  // before the merge
   std::map<std::string, Activity> activities_;
+  rollout::ObjectCounts objects_;
   std::set<std::string> prepared_;  // retained indexes that have a target
   std::set<std::string> targets_;   // indexes and data streams
 };
@@ -244,6 +256,9 @@ rollout::CopyResult ResultOfMerge(const rollout::CopyResult& before,
                                   const KeepWritesResponse& ending) {
   rollout::CopyResult copy = before;
   copy.losses.clear();
+  if (!ending.objects().empty())
+    copy.notes.push_back("also kept: the changes to " +
+                         ListInWords({ending.objects().begin(), ending.objects().end()}));
   for (const KeptIndex& index : ending.indexes()) AddToResult(index, &copy);
   return copy;
 }

@@ -43,9 +43,9 @@ inline uint64_t HandledDocuments(const control::v1::KeptIndex& index) {
 inline void AddToResult(const control::v1::KeptIndex& index, rollout::CopyResult* copy) {
   copy->copied += index.created() + index.updated();
   copy->deleted += index.deleted();
-  std::vector<std::string>& names = index.is_system() ? copy->of_plugins : copy->finished;
-  if (!index.can_retry() && std::ranges::count(names, index.name()) == 0)
-    names.push_back(index.name());
+  if (!index.can_retry() && !index.is_system() &&
+      !std::ranges::contains(copy->finished, index.name()))
+    copy->finished.push_back(index.name());
   if (!index.reason().empty())
     copy->losses.push_back({index.name(), index.reason(), index.not_kept(), index.can_retry()});
 }

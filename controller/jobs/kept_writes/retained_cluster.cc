@@ -3,10 +3,8 @@
 #include <future>
 
 #include "controller/jobs/kept_writes/cluster_objects.h"
-#include "controller/model/ism_index.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
-#include "controller/opensearch/snapshots/ism.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::jobs {
@@ -56,6 +54,12 @@ StatusOr<ShardSizes> ReadShardSizes(opensearch::RestClient& client) {
     }
   }
   return sizes;
+}
+
+bool RetainedState::IsCopied(const std::string& index) const {
+  return indexes.contains(index) && marks.indexes.contains(index) &&
+         IsCopiedWhole(index, marks.indexes.at(index)) &&
+         !opensearch::IsRollup(indexes.at(index).settings);
 }
 
 std::map<std::string, nlohmann::json> RetainedState::HoldersOf(const std::string& alias) const {
@@ -108,21 +112,17 @@ Status RetainedCluster::ReadNode(size_t node) {
     contents.deleted.insert(opensearch::Text(At(one, {"index", "index_uuid"})));
   DROVER_ASSIGN_OR_RETURN(auto indexes, ReadDefinitions(client));
   if (sources_.size() > 1) DROVER_RETURN_IF_ERROR(ReadCopies(client, &contents));
-  opensearch::IsmAssignments policies;
-  if (contents.started.contains({rollout::kIsmIndex, 0})) {
-    DROVER_ASSIGN_OR_RETURN(policies, opensearch::ReadIsmAssignments(client));
-  }
+  DROVER_ASSIGN_OR_RETURN(Rollovers rollovers, ReadRollovers(client));
   const std::lock_guard lock(mutex_);
-  const bool is_newest = started->state_version() >= newest_;
-  if (!policies.empty() && (is_newest || state_.policies.empty()))
-    state_.policies = std::move(policies);
-  if (!is_newest) return OkStatus();
+  if (started->state_version() < newest_) return OkStatus();
   newest_ = started->state_version();
   newest_node_ = node;
   state_.marks = contents.marks;
   state_.metadata_blocks = started->metadata_blocks();
   state_.metadata = std::move(metadata);
   state_.indexes = std::move(indexes);
+  state_.settings = started->settings();
+  state_.rollovers = std::move(rollovers);
   return OkStatus();
 }
 

@@ -12,11 +12,11 @@
 #include <utility>
 #include <vector>
 
+#include "controller/jobs/kept_writes/closed/rollovers.h"
 #include "controller/jobs/kept_writes/index_definition.h"
 #include "controller/jobs/kept_writes/retained_node.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
 #include "controller/jobs/kept_writes/shard_reader.h"
-#include "controller/opensearch/cluster_api.h"
 
 namespace drover::jobs {
 
@@ -26,10 +26,14 @@ struct RetainedState {
   rollout::WriteMarks marks;
   nlohmann::json metadata;  // without its indexes
   std::map<std::string, IndexDefinition> indexes;
-  opensearch::IsmAssignments policies;
+  nlohmann::json settings;  // the persistent ones, flat
+  Rollovers rollovers;
   std::vector<std::string> metadata_blocks;  // the indexes that had one
   std::vector<rollout::Loss> doubts;         // about the nodes that could not be read
 
+  // Whether it has that index, and a closed cluster has to get it whole. A rollup job fills its
+  // target again, from the window that it had in the backup.
+  [[nodiscard]] bool IsCopied(const std::string& index) const;
   // The indexes that have the alias, with its options.
   [[nodiscard]] std::map<std::string, nlohmann::json> HoldersOf(const std::string& alias) const;
 };

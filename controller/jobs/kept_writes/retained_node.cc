@@ -8,6 +8,7 @@
 #include "common/base/words.h"
 #include "common/health/node_log.h"
 #include "controller/jobs/kept_writes/index_definition.h"
+#include "controller/jobs/kept_writes/objects/cluster_settings.h"
 #include "controller/jobs/temporary_node/confirmed_node.h"
 #include "controller/jobs/temporary_node/node_recovery.h"
 #include "controller/model/display_name.h"
@@ -189,6 +190,8 @@ Status RetainedNode::Start() {
   client_->RepeatWhileBusy([this](Millis delay) {
     return delay <= kLongestBusyWait ? wait_(delay) : Unavailable("its temporary node has failed");
   });
+  DROVER_ASSIGN_OR_RETURN(settings_, LiftClusterBlocks(*client_));
+  if (settings_.dump().contains(kClusterBlocks)) DROVER_RETURN_IF_ERROR(node->StopJobs());
   DROVER_ASSIGN_OR_RETURN(metadata_blocks_, LiftMetadataBlocks(*client_));
   return OkStatus();
 }

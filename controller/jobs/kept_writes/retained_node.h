@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <string>
 
 #include <utility>
@@ -44,6 +45,8 @@ class RetainedNode {
   [[nodiscard]] std::pair<uint64_t, uint64_t> state_version() const { return state_version_; }
   // The indexes whose block it has lifted.
   [[nodiscard]] const std::vector<std::string>& metadata_blocks() const { return metadata_blocks_; }
+  // The persistent cluster settings, with the blocks that it has lifted.
+  [[nodiscard]] const nlohmann::json& settings() const { return settings_; }
   opensearch::RestClient& client() { return *client_; }
 
  private:
@@ -57,6 +60,7 @@ class RetainedNode {
   std::shared_ptr<opensearch::RestClient> client_;
   int restarts_ = 0;
   std::vector<std::string> metadata_blocks_;
+  nlohmann::json settings_;
   std::pair<uint64_t, uint64_t> state_version_;
 };
 

@@ -11,7 +11,7 @@
 
 #include "common/base/log.h"
 #include "controller/driver/find_rollout.h"
-#include "controller/jobs/kept_writes/closed_copy.h"
+#include "controller/jobs/kept_writes/closed/closed_copy.h"
 #include "controller/jobs/kept_writes/merge.h"
 #include "controller/model/agent_endpoint.h"
 #include "controller/opensearch/http/cancel_scope.h"
@@ -228,7 +228,8 @@ class RollbackCopier::Session {
         .shown = {},
         .version = rollout::ParseVersion(rollback.plan->Target()).value_or(rollout::Version()),
         .marks = MarksOfBackup(rollback),
-        .writes = rollback.writes};
+        .writes = rollback.writes,
+        .cleanup = rollback.cleanup};
     DROVER_ASSIGN_OR_RETURN(plan.live, Connect(order, ended));
     DROVER_RETURN_IF_ERROR(AwaitPrimaries(*plan.live, [this](Millis delay) {
       retained_->KeepAlive();

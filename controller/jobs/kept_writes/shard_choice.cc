@@ -12,7 +12,7 @@ namespace {
 ChangedIndex ChangesOf(const std::string& name, const rollout::IndexMarks& index,
                        const rollout::IndexMarks* before,
                        const std::vector<RetainedContents>& nodes) {
-  ChangedIndex changed{.is_system = IsSystemIndex(name, index)};
+  ChangedIndex changed{.is_system = !IsCopiedWhole(name, index)};
   for (size_t shard = 0; shard < index.shards.size(); ++shard) {
     const std::optional<size_t> newest = NewestCopy(nodes, {name, shard}, index.uuid);
     const rollout::ShardMark mark =
@@ -34,6 +34,15 @@ ChangedIndex ChangesOf(const std::string& name, const rollout::IndexMarks& index
 }
 
 }  // namespace
+
+bool IsAuditLog(const std::string& index) {
+  return index.starts_with("security-auditlog-") ||
+         index.starts_with(".ds-opensearch-security-auditlog-");
+}
+
+bool IsCopiedWhole(const std::string& name, const rollout::IndexMarks& index) {
+  return !IsSystemIndex(name, index) || IsAuditLog(name);
+}
 
 std::optional<size_t> NewestCopy(const std::vector<RetainedContents>& nodes,
                                  const opensearch::ShardOfIndex& shard, const std::string& uuid) {
@@ -72,7 +81,7 @@ std::map<std::string, ChangedIndex> ChooseShards(const rollout::WriteMarks& back
   std::map<std::string, ChangedIndex> changes;
   for (const auto& [name, index] : backup.indexes) {
     if (!latest.contains(name))
-      changes[name] = {.is_deleted = true, .is_system = IsSystemIndex(name, index)};
+      changes[name] = {.is_deleted = true, .is_system = !IsCopiedWhole(name, index)};
   }
   for (const auto& [name, index] : latest) {
     const auto before = backup.indexes.find(name);

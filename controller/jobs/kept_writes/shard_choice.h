@@ -35,9 +35,14 @@ struct ChangedIndex {
   std::vector<ChangedShard> shards = {};
   std::string gap = {};  // why some of its changes are unknown
   bool is_deleted = false;
-  bool is_system = false;   // it belongs to its version, and is not copied
+  bool is_system = false;   // it is not copied whole
   bool is_rewound = false;  // its history is no longer that of the backup
 };
+
+// The Security plugin's, under its default names. An open node adds to it all the time.
+bool IsAuditLog(const std::string& index);
+// Whether it is copied as a client's index is. Of the others, only the objects are.
+bool IsCopiedWhole(const std::string& name, const rollout::IndexMarks& index);
 
 // The node with the newest copy of the shard of that index; no value if none has one.
 std::optional<size_t> NewestCopy(const std::vector<RetainedContents>& nodes,

@@ -204,9 +204,4 @@ std::vector<Search> SearchesFor(const MappedField& field, const json& value) {
   return searches;
 }
 
-bool IsRollup(const json& settings) {
-  return opensearch::Truth(At(settings, {"index.plugins.rollup_index"})) ||
-         opensearch::Truth(At(settings, {"index.opendistro.rollup_index"}));
-}
-
 }  // namespace drover::jobs

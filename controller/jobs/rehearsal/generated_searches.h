@@ -31,8 +31,7 @@ nlohmann::json ValueIn(const nlohmann::json& hit, const MappedField& field);
 // What applications send to such a field. They have no target yet, and no ties among their hits.
 std::vector<Search> SearchesFor(const MappedField& field, const nlohmann::json& value);
 
-// These two take the flat settings of an index. A rollup index returns no documents.
-bool IsRollup(const nlohmann::json& settings);
+// It takes the flat settings of an index.
 
 }  // namespace drover::jobs
 

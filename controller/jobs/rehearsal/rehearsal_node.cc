@@ -187,7 +187,7 @@ class RestRehearsalNode final : public RehearsalNode {
   std::string Search(const std::string& path, const json& settings) {
     const RestRequest request{.method = "POST",
                               .path = path + "/_search?filter_path=_shards&size=" +
-                                      (jobs::IsRollup(settings) ? "0&" : "1&") +
+                                      (opensearch::IsRollup(settings) ? "0&" : "1&") +
                                       WithoutPipeline(settings),
                               .body = R"({"query":{"match_all":{}}})",
                               .timeout = kLongest};

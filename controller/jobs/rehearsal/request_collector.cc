@@ -40,7 +40,7 @@ class IndexCollector {
         kind_(kind) {}
 
   Status Collect() {
-    if (IsRollup(settings_)) return OkStatus();
+    if (opensearch::IsRollup(settings_)) return OkStatus();
     if (kind_.types.empty()) {
       DROVER_ASSIGN_OR_RETURN(const bool has_documents,
                               FindDocument("match_all", {{"match_all", json::object()}}));

@@ -14,7 +14,10 @@ Status NodeRecovery::Disable(const std::string& setting) {
                         .body = opensearch::Dump({{"transient", {{setting, false}}}}),
                         .timeout = Millis(10'000)});
   // An archived setting or a block refuses it for good, which does no harm.
-  return answer.status().code() == StatusCode::kFailedPrecondition ? OkStatus() : answer.status();
+  const StatusCode code = answer.status().code();
+  return code == StatusCode::kFailedPrecondition || code == StatusCode::kPermissionDenied
+             ? OkStatus()
+             : answer.status();
 }
 
 Status NodeRecovery::StopJobs() {

@@ -121,6 +121,11 @@ std::string WithoutPipeline(const json& settings) {
   return settings.contains("index.search.default_pipeline") ? "search_pipeline=_none" : "";
 }
 
+bool IsRollup(const nlohmann::json& settings) {
+  return Truth(At(settings, {"index.plugins.rollup_index"})) ||
+         Truth(At(settings, {"index.opendistro.rollup_index"}));
+}
+
 uint64_t LargestPage(const json& settings, uint64_t most) {
   const uint64_t limit = Unsigned(At(settings, {"index.max_result_window"}));
   return limit == 0 ? most : std::min(limit, most);

@@ -37,6 +37,9 @@ StatusOr<std::vector<std::optional<StoredDocument>>> GetDocuments(
 // may change hits, or reject any other search than the application's. Empty if it has none.
 std::string WithoutPipeline(const nlohmann::json& settings);
 
+// Whether an index with these flat settings is the target of a rollup job, which returns no hits.
+bool IsRollup(const nlohmann::json& settings);
+
 // How many hits to ask for at once, from an index with these flat settings.
 uint64_t LargestPage(const nlohmann::json& settings, uint64_t most = 4'000);
 

@@ -6,7 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "common/base/words.h"
 #include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/settings_versions.h"
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/opensearch/snapshots/repositories.h"
 #include "controller/rollout/planning/snapshots/restore.h"
@@ -210,6 +212,12 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
     DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",
                                 RestoreRegistration(api, one)));
   }
+  if (!order.settings_versions.empty()) {
+    auto left = api.RaiseSettingsVersions(order.settings_versions);
+    if (left.ok() && !left->empty())
+      left = std::vector{"index " + NearestInWords(*left, "") + ": " + kMayNotBeRestorable};
+    DROVER_RETURN_IF_ERROR(note_all(kMayNotBeRestorable, left));
+  }
   for (const std::string& index : order.closed_indices) {
     DROVER_RETURN_IF_ERROR(note("closing index " + index + " failed", api.CloseIndex(index)));
   }
@@ -237,15 +245,16 @@ StatusOr<rollout::RestoreTrial> TryRestore(ClusterApi& api, const rollout::Snaps
 }
 
 Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot,
-                      const rollout::RepositoryView& stored,
-                      std::vector<std::string>* rolled_over) {
-  if (api.IsAdmin() == false && std::ranges::any_of(snapshot.indices, rollout::NeedsAdmin)) {
+                      const rollout::RepositoryView& stored, std::vector<std::string>* rolled_over,
+                      bool starts_closed) {
+  if (!starts_closed && api.IsAdmin() == false &&
+      std::ranges::any_of(snapshot.indices, rollout::NeedsAdmin)) {
     return FailedPrecondition(
         "tls.client_certificate is not an admin certificate, which the security index needs; "
         "give the rollback another one with --admin-certificate FILE --admin-key FILE");
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::RestoreTrial trial, TryRestore(api, snapshot));
-  if (!trial.denied.empty()) return PermissionDenied(trial.denied);
+  if (!starts_closed && !trial.denied.empty()) return PermissionDenied(trial.denied);
   if (rolled_over != nullptr) *rolled_over = trial.rolled_over;
   return Annotate(api.ProbeRepository({stored.name, stored.type, stored.settings}, snapshot.name),
                   "repository " + stored.name + " cannot be read with the settings that Drover " +

@@ -29,11 +29,11 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
 // defective.
 StatusOr<rollout::RestoreTrial> TryRestore(ClusterApi& api, const rollout::SnapshotView& snapshot);
 
-// The same for a rollback, which needs every request, and also has to register the repository with
-// its `stored` settings.
+// The same for a rollback, which also has to register the repository with its `stored` settings.
+// Unless it `starts_closed`, Drover's user must be allowed every request.
 Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot,
                       const rollout::RepositoryView& stored,
-                      std::vector<std::string>* rolled_over = nullptr);
+                      std::vector<std::string>* rolled_over = nullptr, bool starts_closed = false);
 
 }  // namespace drover::opensearch
 

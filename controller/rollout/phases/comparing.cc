@@ -60,6 +60,19 @@ std::vector<std::string> TakeDeleted(const Rollout& rollout, const World& world,
   return deleted;
 }
 
+// Of the restored indexes: the highest that the replaced data has had, as far as that was seen.
+std::map<std::string, uint64_t> SettingsVersionsToPass(const Rollout& rollback) {
+  std::map<std::string, uint64_t> used;
+  if (rollback.plan->Reverts()) return used;
+  for (const auto& [name, index] : rollback.plan->undo->expected.marks.indexes) {
+    used[name] = index.settings_version;
+    if (rollback.inventory && rollback.inventory->marks.indexes.contains(name))
+      used[name] =
+          std::max(used[name], rollback.inventory->marks.indexes.at(name).settings_version);
+  }
+  return used;
+}
+
 void AddRegistrations(const Inventory& before, const Inventory& now,
                       std::vector<std::string>* lines) {
   SectionChanges changes = CompareSection(kRepositorySection, before, now);
@@ -149,6 +162,7 @@ std::string CompareSettings(Engine& e, const World& world) {
   if (const std::string foreign = ForeignSettings(e, world.cluster); !foreign.empty()) {
     parts.push_back("changed by somebody else meanwhile: " + foreign);
   }
+  if (WasCopiedTo(e.r())) changes = {};  // the copy has compared them
   AppendAll(changes.added, &changes.changed);
   // The two parts above cover these.
   std::vector<std::string> covered = e.r().lost_settings;
@@ -172,8 +186,10 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
   std::vector<std::string> missing, changed, same, lines;
   std::map<std::string, std::vector<std::string>> unread;  // sections, by the reason
   for (const auto& [name, section] : now.sections) {
-    const bool is_copied = name == kIndexSection || name == kMetadataSection;
-    if (name == kSettingSection || name == kWriteSection || (is_copied && WasCopiedTo(e.r())))
+    const bool is_copied =
+        name == kIndexSection || name == kMetadataSection || name == kRepositorySection;
+    if (name == kSettingSection || name == kWriteSection || name == kObjectSection ||
+        (is_copied && WasCopiedTo(e.r())))
       continue;
     const SectionChanges changes = CompareSection(name, before, now);
     AppendAll(changes.missing, &missing);
@@ -197,7 +213,7 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
     lines.push_back("missing: " + Join(missing, kMostObjects));
     e.Say("inventory.missing", lines.back(), kOwnSlot, {{"count", std::to_string(missing.size())}});
   }
-  AddRegistrations(before, now, &lines);
+  if (!WasCopiedTo(e.r())) AddRegistrations(before, now, &lines);
   for (const auto& [id, task] : e.r().interrupted_tasks) {
     lines.push_back("interrupted: " + task + "; check its result and run it again");
   }
@@ -333,6 +349,8 @@ bool RestoresMetadata(Engine& e) {
   order.without_policies = e.plan().undo->tier == 3 && e.r().writes.AwaitsClosedCopy();
   if (e.plan().undo->tier == 3 && !order.without_policies)
     order.closed_indices = ClosedIndices(expected);
+  if (e.plan().undo->tier == 2 && !e.r().writes.AwaitsClosedCopy() && !order.repositories.empty())
+    order.settings_versions = SettingsVersionsToPass(e.r());
   // The action also reloads the security configuration, and attaches or removes ISM policies.
   const bool does_more = e.plan().spec.HasCredentials() || e.plan().undo->tier == 3 ||
                          !e.plan().undo->present_indexes.empty();

@@ -107,12 +107,6 @@ void ListServices(const ClusterSpec& spec, const World& world, Inventory* invent
   }
 }
 
-// ISM sets these itself, minutes after a start.
-bool IsSettingOfIsm(const std::string& object) {
-  return object.ends_with(".index_state_management.metadata_migration.status") ||
-         object.ends_with(".index_state_management.template_migration.control");
-}
-
 // A password or a signed query in a URL.
 bool IsUrlWithSecret(const std::string& value) {
   const size_t scheme = value.find("://");
@@ -124,6 +118,12 @@ bool IsUrlWithSecret(const std::string& value) {
 std::string IndexObject(const std::string& name) { return "index " + name; }
 std::string RepositoryObject(const std::string& name) { return "repository " + name; }
 std::string SettingObject(const std::string& name) { return "setting " + name; }
+
+bool IsSettingOfPlugin(const std::string& name) {
+  return name.ends_with(".index_state_management.metadata_migration.status") ||
+         name.ends_with(".index_state_management.template_migration.control") ||
+         name.ends_with("knn.circuit_breaker.triggered");
+}
 
 // FNV-1a. Stored inventories depend on it.
 std::string Checksum(const std::string& text) {
@@ -161,6 +161,12 @@ Inventory TakeInventory(const ClusterSpec& spec, const World& world) {
                         {kSettingSection, ListSettings(world.cluster)},
                         {kWriteSection, ListRefusedWrites(world)}};
   ListRepositories(world.contents, &inventory);
+  for (const auto& [kind, objects] : world.contents.objects) {
+    if (!objects) continue;
+    auto& listed = inventory.sections[kObjectSection].objects;
+    listed[kind + "/"];
+    for (const auto& [id, revision] : *objects) listed[kind + "/" + id] = std::to_string(revision);
+  }
   if (!world.cluster_error.empty()) {
     for (auto& [name, section] : inventory.sections) section = {{}, "the cluster did not answer"};
   }
@@ -209,7 +215,7 @@ SectionChanges CompareSection(const std::string& section, const Inventory& befor
     if (!was->second.objects.contains(object)) changes.added.push_back(object);
   }
   for (auto* objects : {&changes.missing, &changes.changed, &changes.added})
-    std::erase_if(*objects, IsSettingOfIsm);
+    std::erase_if(*objects, IsSettingOfPlugin);
   return changes;
 }
 

@@ -25,6 +25,8 @@ struct InventorySection {
 
 inline constexpr char kIndexSection[] = "indexes";
 inline constexpr char kMetadataSection[] = "metadata";
+// "KIND/ID" for each of ClusterContents::objects, and "KIND/" for each kind that was read.
+inline constexpr char kObjectSection[] = "objects";
 inline constexpr char kPluginSection[] = "plugins";
 inline constexpr char kRepositorySection[] = "repositories";
 inline constexpr char kSettingSection[] = "settings";
@@ -50,6 +52,7 @@ struct IndexMarks {
   std::vector<ShardMark> shards = {};
   bool is_system = false;  // a plugin has registered its name
   uint64_t revision = 0;   // each change of its mappings, settings or aliases raises it
+  uint64_t settings_version = 0;
   bool operator==(const IndexMarks&) const = default;
 };
 
@@ -93,6 +96,7 @@ struct ClusterContents {
   WriteMarks marks = {};
   // "alias NAME" or "data stream NAME" → its write index; empty if it has none.
   InventorySection write_indexes = {};
+  PluginObjects objects = {};
 };
 
 struct World;
@@ -109,6 +113,9 @@ bool LacksSecret(const RepositorySpec& repository);
 std::string IndexObject(const std::string& name);
 std::string RepositoryObject(const std::string& name);
 std::string SettingObject(const std::string& name);
+
+// Whether a plugin sets that cluster setting by itself.
+bool IsSettingOfPlugin(const std::string& name);
 
 std::vector<std::string> ClosedIndices(const Inventory& inventory);
 

@@ -5,7 +5,6 @@
 #include <iterator>
 
 #include "common/base/words.h"
-#include "controller/model/ism_index.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
@@ -91,29 +90,18 @@ bool CanCount(const OperationCounts& at_stop, const ClusterObservation& cluster)
 }
 
 // Dashboards migrates by copying its saved objects from .kibana_N to .kibana_N+1.
-std::string DescribeMigration(const std::string& name, const OperationCounts& at_stop,
-                              const ClusterObservation& cluster) {
+bool IsMigrated(const std::string& name, const OperationCounts& at_stop,
+                const ClusterObservation& cluster) {
   const size_t digits = name.rfind('_') + 1;
   const long number = std::strtol(name.c_str() + digits, nullptr, 10);
   const std::string previous = name.substr(0, digits) + std::to_string(number - 1);
   const auto to = std::ranges::find(cluster.indices, name, &IndexView::name);
-  const auto from = std::ranges::find(cluster.indices, previous, &IndexView::name);
-  if (!name.starts_with(".kibana") || from == cluster.indices.end() ||
-      to == cluster.indices.end() || FindIndex(at_stop, *to) != at_stop.end())
-    return "";
-  return " (Dashboards has copied its saved objects there" +
-         (from->docs ? ", " + std::to_string(*from->docs) + " in all" : "") +
-         "; the rollback returns to their originals in " + previous + ")";
+  return HasSavedObjects(name) && to != cluster.indices.end() &&
+         std::ranges::contains(cluster.indices, previous, &IndexView::name) &&
+         FindIndex(at_stop, *to) == at_stop.end();
 }
 
 }  // namespace
-
-bool IsHousekeepingIndex(const std::string& name) {
-  return IsPluginLog(name) || name.starts_with(".opendistro-ism-managed-index-history-") ||
-         name == kIsmIndex || name == kLogTypesIndex || name == ".opendistro-job-scheduler-lock" ||
-         name == ".opensearch-alerting-config-lock" || name == ".plugins-ml-config" ||
-         name == ".tasks";
-}
 
 bool CountsAsWritten(const IndexView& index) {
   return index.operations && !IsHousekeepingIndex(index.name);
@@ -154,8 +142,10 @@ std::optional<LostWrites> FindLostWrites(const OperationCounts& at_stop,
   std::vector<std::string> details, of_system, objects, unread;
   for (const auto& [index, count] : writes) {
     if (IsUserIndex(index)) continue;
-    of_system.push_back(std::to_string(count) + (count == 1 ? " write in " : " writes in ") +
-                        index + DescribeMigration(index, at_stop, cluster));
+    of_system.push_back(
+        std::to_string(count) + (count == 1 ? " write to " : " writes to ") +
+        DescribeContents(index) +
+        (IsMigrated(index, at_stop, cluster) ? " (Dashboards has migrated them)" : ""));
   }
   if (!of_system.empty())
     details.push_back(Join(of_system, kMostNamedIndexes) + ", by a client or a plugin");

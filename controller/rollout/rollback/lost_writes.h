@@ -7,13 +7,11 @@
 #include <string>
 
 #include "controller/model/observation.h"
+#include "controller/model/plugin_objects.h"
 #include "controller/rollout/backups/volume_backups.h"
 
 namespace drover::rollout {
 
-// Whether the nodes write to it by themselves. What users have created there is compared as
-// ClusterObservation::plugin_objects.
-bool IsHousekeepingIndex(const std::string& name);
 // Whether a rollback counts operations on the index as lost.
 bool CountsAsWritten(const IndexView& index);
 

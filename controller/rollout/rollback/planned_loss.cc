@@ -12,6 +12,7 @@
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
+#include "controller/rollout/writes/changed_objects.h"
 #include "controller/rollout/writes/closed_start.h"
 #include "controller/rollout/writes/planned_copy.h"
 
@@ -92,15 +93,16 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
       undo.loss += "; repository " + one.repository +
                    " is inside the data directory, so its present snapshots move to .drover-kept";
     }
-    if (undo.tier != 3 || !LacksSecret(one)) continue;
+    if (undo.tier != 3 || undo.KeepsWrites() || !LacksSecret(one)) continue;
     undo.loss +=
         "; repository " + one.repository + " has a secret, so register it yourself afterwards: " +
         PutRepository(one.repository, one.type, {one.settings.begin(), one.settings.end()});
   }
-  if (undo.tier == 3 && plan->spec.HasCredentials())
-    undo.loss += "; users, roles and passwords return to those in the snapshot";
-  if (undo.tier == 2 && undo.lossy && !plan->Reverts() && plan->spec.HasCredentials())
-    undo.loss += "; users, roles and passwords return to those in the backup";
+  if (!undo.KeepsWrites() && (undo.tier == 3 || undo.lossy) && !plan->Reverts() &&
+      plan->spec.HasCredentials()) {
+    undo.loss += std::string("; users, roles and passwords return to those in the ") +
+                 (undo.tier == 3 ? "snapshot" : "backup");
+  }
   const bool has_ism =
       plan->documents.contains(kIsmIndex) ||
       (world.way_back && std::ranges::count(world.way_back->indices, std::string(kIsmIndex)) > 0);
@@ -115,6 +117,7 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
     for (const IndexView& index : world.cluster.indices) undo.present_indexes.push_back(index.name);
   }
   ExpectIndexesAtStop(world.cluster, now, &undo);
+  if (undo.KeepsWrites()) return;
   std::vector<std::string> newer = NewerObjects(undo.expected, now);
   for (const auto& [name, at] : world.contents.deleted_indices) {
     const std::string object = IndexObject(name);
@@ -126,11 +129,7 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   }
   for (const RecordedSetting& ours : undone.cleanup.settings())
     std::erase(newer, SettingObject(ours.name));
-  if (undo.KeepsWrites()) {
-    std::erase_if(newer, [&now](const std::string& one) {
-      return !now.sections.at(kSettingSection).objects.contains(one);
-    });
-  }
+  newer.insert_range(newer.begin(), FindObjectChanges(undo, world).kept);
   if (newer.empty()) return;
   const auto& adopted = undone.plan->adopted;
   undo.loss += "; created or changed since rollout " +

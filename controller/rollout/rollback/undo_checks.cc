@@ -23,6 +23,7 @@
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_validation.h"
+#include "controller/rollout/writes/closed_start.h"
 #include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
@@ -83,6 +84,18 @@ CheckResult CheckRollbackHooks(const Plan& plan, const World& world) {
   Finding finding = check.run({plan.request, plan.spec, world, {}});
   if (finding.verdict == Verdict::kBlock) finding.verdict = Verdict::kWarn;
   return Result(check.id, check.title, finding);
+}
+
+// A follower asks for its next sequence number, and the restored index gives those out again.
+std::optional<CheckResult> CheckFollowers(const Plan& plan, const World& world) {
+  const int followed = world.cluster.replicated_indices.value_or(0);
+  if (!plan.StopsAll() || followed == 0) return std::nullopt;
+  return Result("P22", "Cross-cluster replication",
+                Warn("other clusters follow " + std::to_string(followed) +
+                         (followed == 1 ? " index" : " indexes") +
+                         " of this one, and would miss later writes without an error",
+                     "GET _plugins/_replication/leader_stats names them. On each follower, stop "
+                     "their replication now; afterwards, delete its copy and start it again"));
 }
 
 Finding HostsAllow(const Plan& plan, const World& world) {
@@ -257,6 +270,7 @@ Finding NewClusterForms(const Plan& plan, const World& world) {
                    "see drover host show " + member.host);
     }
   }
+  if (PlansClosedStart(plan)) return Pass("the closed nodes get what a new cluster needs");
   if (const Problem problem = BootstrapProblem(plan, world); !problem.empty()) {
     return Block(problem.what, problem.remedy);
   }
@@ -333,6 +347,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   if (const auto plugins = CheckRollbackPlugins(plan, world)) results.push_back(*plugins);
   if (!plan.spec.hooks.empty()) results.push_back(CheckRollbackHooks(plan, world));
   if (plan.undo->tier == 3) results.push_back(CheckRestoreRequests(plan, world));
+  if (const auto followers = CheckFollowers(plan, world)) results.push_back(*followers);
   if (plan.request.from_files) results.push_back(CheckRevertedFiles(plan, world));
   results.push_back(Result("B9", "Node membership", NodesMatchTheCluster(plan, world)));
   results.push_back(CheckFilesAndSpace(plan, world));

@@ -26,6 +26,7 @@
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_refusal.h"
 #include "controller/rollout/rollback/undo_validation.h"
+#include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/writes/closed_start.h"
 #include "controller/rollout/writes/planned_copy.h"
 
@@ -263,6 +264,19 @@ void AddDebts(const Rollout& undone, Undo* undo) {
     undo->policies = undone.cleanup.policies();
 }
 
+// The owner may have changed them since the upgrade has put them back. The copy needs allocation.
+void FollowOwner(const ClusterObservation& cluster, Undo* undo) {
+  for (auto& [name, value] : undo->settings) {
+    if (name != kAllocation) value = ValueOf(cluster, name);
+  }
+  if (!cluster.snapshot_policies.ok()) return;
+  std::erase_if(undo->policies, [&cluster](const std::string& name) {
+    return std::ranges::none_of(*cluster.snapshot_policies, [&name](const SnapshotPolicyView& one) {
+      return one.name == name && one.enabled;
+    });
+  });
+}
+
 void Expect(const Rollout& undone, const History& history, Plan* plan) {
   const Millis member = history.rollouts > 0 ? history.member : Millis(15'000);
   plan->expected = member * plan->batches;
@@ -393,7 +407,11 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
     undo.operations = undone.backups.operations();
     undo.copies = undone.backups.name();
   }
-  const bool is_admin = !spec.tls.client_certificate.empty();
+  const auto has_pending = [](const Rollout& one) { return one.cleanup.NextRequest().has_value(); };
+  if (undo.KeepsWrites() && world.cluster_error.empty() &&
+      LeftNothingPending(undo.rollout, newest) && std::ranges::none_of(newest, has_pending))
+    FollowOwner(world.cluster, &undo);
+  const bool is_admin = !spec.tls.client_certificate.empty() || !request.Waives(kClosedStartCheck);
   if (request.tier == 3) undo.restore = RestoreGroups(undone, world, is_admin);
   if (request.tier == 1) plan.homeless = FindHomeless(world.cluster);
   plan.undo = std::move(undo);

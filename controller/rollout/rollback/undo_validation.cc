@@ -10,6 +10,7 @@
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/snapshots/restore_obstacles.h"
 #include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -84,7 +85,7 @@ Finding JudgeRollbackPlugins(const Plan& plan, const World& world) {
 Finding JudgeRestoreRequests(const Plan& plan, const World& world) {
   if (const Problem secret = SecretProblem(plan, world); !secret.empty())
     return Block(secret.what, secret.remedy);
-  if (LacksAdminCertificate(plan.spec)) {
+  if (!PlansClosedStart(plan) && LacksAdminCertificate(plan.spec)) {
     return NotChecked("the requests need the admin certificate", "see B5");
   }
   if (!world.restore_validation) {
@@ -98,7 +99,8 @@ Finding JudgeRestoreRequests(const Plan& plan, const World& world) {
     return Warn(DescribeRollovers(world.rolled_over), "continue only if you accept this loss");
   if (status.ok())
     return Pass(
-        "the cluster authorized each request and read the snapshot with the stored settings");
+        "the cluster has read the snapshot with the stored settings, and has accepted each "
+        "request that Drover's user may try");
   if (status.code() == StatusCode::kUnavailable) {
     return Block(Message(status),
                  "try again; if the cluster cannot answer this any more, stop its nodes first");

@@ -27,6 +27,7 @@ void AddKeptWrites(Engine& e, const std::string& what) {
   }
   if (writes.state() == WritesState::kKept && WasCopiedTo(e.r()))
     e.r().outcome.push_back(DescribeCopy(writes));
+  e.r().outcome.append_range(writes.copy().notes);
   if (!writes.copy().of_plugins.empty()) {
     e.r().outcome.push_back("as in the backup, because they belong to their version: " +
                             Join(writes.copy().of_plugins, 20));

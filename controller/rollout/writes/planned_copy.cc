@@ -12,6 +12,7 @@
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/writes/automatic_revert.h"
+#include "controller/rollout/writes/changed_objects.h"
 #include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::rollout {
@@ -22,16 +23,6 @@ constexpr size_t kMostNamedInCopy = 20;
 constexpr uint64_t kCopiedPerSecond = 10'000;
 constexpr char kBetweenAttempts[] = "what clients wrote between the attempts at the rollback";
 constexpr Millis kLongCopy = std::chrono::minutes(5);
-
-bool HasOtherDocuments(const std::string& name, const IndexMarks& now, const WriteMarks& before) {
-  for (size_t i = 0; i < now.shards.size(); ++i) {
-    const ShardMark was = before.Of(name, i);
-    if (now.shards[i].operations != was.operations ||
-        (!was.history.empty() && now.shards[i].history != was.history))
-      return true;
-  }
-  return false;
-}
 
 std::vector<std::string> IndexesGoneSince(const WriteMarks& before, const WriteMarks& now) {
   std::vector<std::string> names;
@@ -81,16 +72,6 @@ bool HaveClientsWritten(const WriteMarks& before, const WriteMarks& now) {
   return std::ranges::any_of(now.indexes, has_changed) || !IndexesGoneSince(before, now).empty();
 }
 
-std::vector<std::string> ChangedPluginIndexes(const WriteMarks& before, const WriteMarks& now) {
-  std::vector<std::string> names;
-  for (const auto& [name, index] : now.indexes) {
-    if (IsSystemIndex(name, index) && !IsHousekeepingIndex(name) &&
-        HasOtherDocuments(name, index, before))
-      names.push_back(name);
-  }
-  return names;
-}
-
 const WriteMarks& MarksOfBackup(const Rollout& rollback) {
   const std::optional<Undo>& undo = rollback.plan->undo;
   return undo && undo->expected.marks.is_read ? undo->expected.marks : rollback.writes.backup();
@@ -132,14 +113,8 @@ void PlanCopy(const World& world, bool has_outdated_backup, Plan* plan) {
                   printed::KeepWrites(plan->spec.name)
             : "; for exactly the backup, add --discard-writes";
   }
-  const std::vector<std::string> of_plugins =
-      ChangedPluginIndexes(undo.expected.marks, world.contents.marks);
-  if (!of_plugins.empty() && undo.expected.marks.is_read) {
-    text += "; these belong to their version, and return to the backup: " +
-            Join(of_plugins, kMostNamedInCopy);
-  } else if (undo.CopiesWrites() && !world.contents.marks.is_read) {
-    text += "; cluster settings, plugins' indexes and Dashboards' objects return to the backup";
-  }
+  if (const auto objects = FindObjectChanges(undo, world).kept; !objects.empty())
+    text += "; it keeps the changes to " + ListInWords(objects);
   if (undo.CopiesWrites() && !world.cluster_error.empty())
     text +=
         "; the cluster does not answer, so the rollback goes on even if some writes cannot be kept";
@@ -171,6 +146,7 @@ CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World&
   const Undo& undo = *plan.undo;
   const bool needs_all = undo.goal == WritesGoal::kKeepAll;
   std::vector<Loss> losses = preview.losses;
+  losses.append_range(FindObjectChanges(undo, world).lost);
   if (needs_all && undo.attempt_has_served) losses.push_back({"", kBetweenAttempts});
   std::string evidence;
   if (!preview.obstacle.empty()) {
@@ -213,13 +189,17 @@ CheckResult CheckRevertLoss(const Plan& plan, const World& world) {
 std::string DescribeCopy(const RetainedWrites& writes) {
   const CopyResult& copy = writes.copy();
   const bool is_whole = writes.state() == WritesState::kKept;
-  if (!is_whole && copy.finished.empty() && copy.copied + copy.deleted == 0)
+  if (!is_whole && copy.finished.empty() && copy.objects.empty() && copy.copied + copy.deleted == 0)
     return "Kept none of the writes since the backup.";
-  if (is_whole && copy.copied + copy.deleted == 0) return "Kept every write since the backup.";
+  const std::vector<std::string> counts = DescribeCounts(copy.objects);
+  const std::string objects =
+      counts.empty() ? "" : " Kept the changes to " + ListInWords(counts) + ".";
+  if (is_whole && copy.copied + copy.deleted == 0)
+    return "Kept every write since the backup." + objects;
   return std::string(is_whole ? "Kept every write" : "Kept a part of the writes") +
          " since the backup: " + std::to_string(copy.copied) +
          (copy.copied == 1 ? " document" : " documents") + " copied, and " +
-         std::to_string(copy.deleted) + " deleted.";
+         std::to_string(copy.deleted) + " deleted." + objects;
 }
 
 std::vector<std::string> DescribeUnkeptWrites(const Rollout& rollout) {

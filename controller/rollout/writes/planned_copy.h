@@ -34,8 +34,6 @@ std::optional<uint64_t> OperationsToCopy(const Undo& undo, const WriteMarks& now
 std::string DescribeOperations(uint64_t count);
 // Whether an index of clients, or its definition, differs.
 bool HaveClientsWritten(const WriteMarks& before, const WriteMarks& now);
-// Those that belong to their version, and have had writes that are more than housekeeping.
-std::vector<std::string> ChangedPluginIndexes(const WriteMarks& before, const WriteMarks& now);
 
 // Of a plan that keeps the writes: chooses its goal, and puts its own words before `undo.loss`,
 // which has the exceptions.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,8 +22,10 @@ namespace drover::rollout {
 struct CopyResult {
   std::vector<std::string> finished = {};  // the indexes of which no other copy would keep more
   std::vector<Loss> losses = {};
-  std::vector<std::string> of_plugins = {};  // changed indexes that belong to their version
-  uint64_t copied = 0, deleted = 0;          // documents
+  std::vector<std::string> of_plugins = {};      // indexes that release 0.2.0 has not copied
+  uint64_t copied = 0, deleted = 0;              // documents
+  std::map<std::string, uint64_t> objects = {};  // the changed ones that it has kept, by their kind
+  std::vector<std::string> notes = {};           // on what differs although it is kept
 };
 
 class RetainedWrites {

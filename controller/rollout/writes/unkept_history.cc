@@ -23,6 +23,16 @@ bool IsSystemIndex(const std::string& name, const IndexMarks& index) {
   return index.is_system || IsPluginIndex(name);
 }
 
+bool HasOtherDocuments(const std::string& name, const IndexMarks& now, const WriteMarks& before) {
+  for (size_t i = 0; i < now.shards.size(); ++i) {
+    const ShardMark was = before.Of(name, i);
+    if (now.shards[i].operations != was.operations ||
+        (!was.history.empty() && now.shards[i].history != was.history))
+      return true;
+  }
+  return false;
+}
+
 std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history) {
   std::vector<UnkeptWrites> found;
   for (const Rollout* one : history.RollbacksInEffect()) {

@@ -14,6 +14,7 @@ inline constexpr char kWritesKeptEvent[] = "writes.kept";
 
 // Whether it belongs to its version, so that its writes are not copied.
 bool IsSystemIndex(const std::string& name, const IndexMarks& index);
+bool HasOtherDocuments(const std::string& name, const IndexMarks& now, const WriteMarks& before);
 
 // Newest first. A revert brings them back.
 std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history);

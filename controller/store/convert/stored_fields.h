@@ -76,7 +76,7 @@ DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, s
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::ShardMark, operations, term, history)
-DROVER_STORED(rollout::IndexMarks, uuid, created, shards, is_system, revision)
+DROVER_STORED(rollout::IndexMarks, uuid, created, shards, is_system, revision, settings_version)
 DROVER_STORED(rollout::WriteMarks, is_read, indexes)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created, sections_at_stop,
               marks, marks_at_stop)
@@ -142,7 +142,7 @@ DROVER_STORED(rollout::RestoreFile, operation_id)
 DROVER_STORED(rollout::Kept, paths, image, image_id, in_file, data_was_replaced, version)
 DROVER_STORED(rollout::StopService, service, timeout, process, kept, by_engine)
 DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former, backup, closed,
-              without_jobs)
+              without_jobs, bootstrap)
 DROVER_STORED(rollout::CopyVolume, service, path, name, or_configured, purpose)
 DROVER_STORED(rollout::ReleaseBackup, service, name)
 DROVER_STORED(rollout::RestoreVolume, service, path, name, aside)
@@ -164,7 +164,8 @@ DROVER_STORED(rollout::Flush, times)
 DROVER_STORED(rollout::RetryFailedShards, only_unassigned)
 DROVER_STORED(rollout::RegisterRepository, name, type, settings)
 DROVER_STORED(rollout::RestoreSnapshot, repository, snapshot, indices, global_state, rest)
-DROVER_STORED(rollout::RestoreMetadata, repositories, closed_indices, without_policies)
+DROVER_STORED(rollout::RestoreMetadata, repositories, closed_indices, without_policies,
+              settings_versions)
 DROVER_STORED(rollout::CopyWrites, stage)
 DROVER_STORED(rollout::AddVotingExclusion, nodes)
 DROVER_STORED(rollout::StopPolicies, names)
@@ -200,7 +201,7 @@ DROVER_STORED(rollout::MemberHooks, stage, next, failures, refusals, operation, 
 DROVER_STORED(rollout::PendingUndo, hook, key, node, node_id, host, project, service, due_since,
               serving, next_try, left_out, unverified, error, output)
 DROVER_STORED(rollout::HookState, members, pending, timeouts)
-DROVER_STORED(rollout::CopyResult, finished, losses, of_plugins, copied, deleted)
+DROVER_STORED(rollout::CopyResult, finished, losses, of_plugins, copied, deleted, objects, notes)
 DROVER_STORED(rollout::RetainedWrites, progress_, nodes_, copy_, restored_, backup_, was_opened_,
               is_exact_)
 // The plan, the checks and the inventory have rows of their own.

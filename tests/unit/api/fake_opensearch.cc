@@ -1,5 +1,8 @@
 #include "tests/unit/api/fake_opensearch.h"
 
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <sstream>
 #include <utility>
@@ -22,6 +25,7 @@ WireAnswer Refused(int status, const std::string& reason) {
 }
 
 bool MatchesQuery(const json& query, uint64_t sequence) {
+  if (query.contains("match_all")) return true;
   if (const json& range = At(query, {"range", "_seq_no"}); !range.is_null())
     return sequence >= range["gte"] && sequence < range["lt"];
   if (const json& numbers = At(query, {"terms", "_seq_no"}); !numbers.is_null())
@@ -33,8 +37,12 @@ bool MatchesQuery(const json& query, uint64_t sequence) {
 
 json HitOf(const std::string& index, const std::string& id, const FakeDocument& document,
            bool with_source) {
-  json hit = {{"_index", index},    {"_id", id},     {"_seq_no", document.sequence},
-              {"_primary_term", 1}, {"found", true}, {"_version", document.version}};
+  json hit = {{"_index", index},
+              {"_id", id},
+              {"_seq_no", document.sequence},
+              {"_primary_term", document.term},
+              {"found", true},
+              {"_version", document.version}};
   if (with_source) hit["_source"] = document.source;
   return hit;
 }
@@ -48,6 +56,7 @@ WireAnswer PutFakeSettings(FakeIndex* index, const json& settings) {
   if (is_locked && !settings.contains("index.blocks.read_only") &&
       !settings.contains("index.blocks.metadata"))
     return Refused(403, "blocked");
+  const json before = index->settings;
   for (const auto& [name, value] : settings.items()) {
     if (value.is_null()) {
       index->settings.erase(name);
@@ -55,14 +64,14 @@ WireAnswer PutFakeSettings(FakeIndex* index, const json& settings) {
       index->settings[name] = value.is_string() ? value.get<std::string>() : value.dump();
     }
   }
-  ++index->revision;
+  if (index->settings != before) ++index->revision;
   return Answered();
 }
 
 }  // namespace
 
 void FakeIndex::Write(const std::string& id, const json& source) {
-  documents[id] = {operations++, documents[id].version + 1, source};
+  documents[id] = {operations++, documents[id].version + 1, source, term};
 }
 
 void FakeIndex::Delete(const std::string& id) {
@@ -83,7 +92,10 @@ void FakeData::Delete(const std::string& name) {
 }
 
 FakeOpenSearch::FakeOpenSearch(FakeData from) : data(std::move(from)) {
-  for (auto& [name, index] : data.indexes) index.searchable = index.documents;
+  for (auto& [name, index] : data.indexes) {
+    index.searchable = index.documents;
+    ++index.term;  // as at each start
+  }
 }
 
 StatusOr<WireAnswer> FakeOpenSearch::Send(const opensearch::WireRequest& request) {
@@ -92,7 +104,10 @@ StatusOr<WireAnswer> FakeOpenSearch::Send(const opensearch::WireRequest& request
   const std::string path = request.path.substr(0, request.path.find('?'));
   if (path == "/" || path.starts_with("/_")) return OnCluster(request, path);
   const size_t slash = std::min(path.find('/', 1), path.size());
-  return OnIndex(request, path.substr(1, slash - 1), path.substr(slash));
+  Answer answer;
+  for (const auto name : absl::StrSplit(path.substr(1, slash - 1), ','))
+    answer = OnIndex(request, std::string(name), path.substr(slash));
+  return answer;
 }
 
 json FakeOpenSearch::Metadata() const {
@@ -104,18 +119,25 @@ json FakeOpenSearch::Metadata() const {
                       kind = path.substr(2, path.find('/', 1) - 2);
     if (kind == "ingest") {
       metadata["ingest"]["pipeline"].push_back({{"id", name}, {"config", body}});
+    } else if (kind == "snapshot") {
+      metadata["repositories"][name] = body;
     } else {
       metadata[kind][kind][name] = body;
     }
   }
   for (const auto& [name, index] : data.indexes) {
     json& one = metadata["indices"][name];
-    one["primary_terms"]["0"] = 1;
+    one["primary_terms"]["0"] = index.term;
+    one["rollover_info"] = index.rollovers;
     one["in_sync_allocations"]["0"] = index.in_sync;
     one["settings_version"] = index.revision;
     one["settings"]["index"] = {{"uuid", index.uuid}, {"creation_date", index.created}};
-    state["routing_table"]["indices"][name]["shards"]["0"][0]["allocation_id"]["id"] =
-        index.allocation;
+    for (const std::string block : {"metadata", "read_only"})
+      one["settings"]["index"]["blocks"][block] =
+          index.settings.value("index.blocks." + block, json());
+    one["state"] = index.Has(kClosedIndex) ? "close" : "open";
+    state["routing_table"]["indices"][name]["shards"]["0"][0] = {
+        {"primary", true}, {"state", "STARTED"}, {"allocation_id", {{"id", index.allocation}}}};
     if (index.Has("index.blocks.metadata")) state["blocks"]["indices"][name]["9"] = true;
   }
   return state;
@@ -183,6 +205,7 @@ WireAnswer FakeOpenSearch::OnCluster(const opensearch::WireRequest& request,
   if (path.starts_with("/_cluster/state")) return Answered(Metadata());
   if (path.starts_with("/_stats") || path == "/_all") return Describe("", path != "/_all");
   if (path == "/_search/scroll") return request.method == "POST" ? NextPage() : Answered();
+  if (path.starts_with("/_plugins/")) return OnPlugin(path);
   if (path.starts_with("/_data_stream")) return Refused(404, "no such index");
   if (path == "/_bulk") {
     json items = json::array();
@@ -203,6 +226,9 @@ WireAnswer FakeOpenSearch::OnCluster(const opensearch::WireRequest& request,
     return holders.is_null() ? Refused(404, "no such alias") : Answered(holders);
   }
   const json body = opensearch::ParseJson(request.body);
+  if (path == "/_cluster/settings") return OnSettings(body);
+  for (const json& command : At(body, {"commands"}))
+    ++data.indexes.at(command["cancel"]["index"]).term;
   for (const json& action : At(body, {"actions"})) {
     if (!data.indexes.contains(action.front()["index"])) return Refused(404, "no such index");
   }
@@ -210,13 +236,58 @@ WireAnswer FakeOpenSearch::OnCluster(const opensearch::WireRequest& request,
     json& aliases = data.indexes[action.front()["index"]].aliases;
     const std::string alias = action.front()["alias"];
     aliases.erase(alias);
-    if (action.contains("add")) aliases[alias] = json::object();
+    if (!action.contains("add")) continue;
+    json& options = aliases[alias] = action.front();
+    options.erase("index");
+    options.erase("alias");
   }
-  if (path.find("template/") != std::string::npos || path.starts_with("/_ingest")) {
+  if (path.find("template/") != std::string::npos || path.starts_with("/_ingest") ||
+      path.starts_with("/_snapshot/")) {
     if (request.method == "PUT") data.objects[path] = body;
     if (request.method == "DELETE" && data.objects.erase(path) == 0) return Refused(404, "missing");
   }
   return Answered({{"status", "green"}});
+}
+
+// The Security plugin fails on a document that it cannot read, and ISM leaves such a one out.
+WireAnswer FakeOpenSearch::OnPlugin(const std::string& path) const {
+  const std::string kind = path.substr(path.rfind('/') + 1);
+  if (path.starts_with("/_plugins/_security/")) {
+    if (kind == "cache") return Answered();
+    const json& source = data.indexes.at(".opendistro_security").documents.at(kind).source;
+    std::string text;
+    absl::Base64Unescape(source[kind].get<std::string>(), &text);
+    return IsTooNew(text) ? Refused(500, "Unrecognized field") : WireAnswer{200, text};
+  }
+  json answer = {{"policies", json::array()}};
+  for (const auto& [id, one] : data.indexes.at(".opendistro-ism-config").searchable) {
+    if (IsTooNew(one.source)) continue;
+    if (kind == "policies" && one.source.contains("policy"))
+      answer["policies"].push_back({{"_id", id}});
+    if (kind == "explain" && one.source.contains("managed_index"))
+      answer[one.source["managed_index"]["index"]] = one.source;
+  }
+  return Answered(answer);
+}
+
+WireAnswer FakeOpenSearch::OnSettings(const json& body) {
+  const json& changes = At(body, {"persistent"});
+  if (body.is_object() && data.settings.contains("cluster.blocks.read_only") &&
+      (changes.size() != 1 || !changes.contains("cluster.blocks.read_only")))
+    return Refused(403, "blocked by: [FORBIDDEN/6/cluster read-only (api)]");
+  if (IsTooNew(body)) return Refused(400, "persistent setting [newer], not recognized");
+  if (body.contains("persistent")) data.settings.merge_patch(body["persistent"]);
+  return Answered({{"persistent", data.settings}, {"transient", json::object()}});
+}
+
+WireAnswer FakeOpenSearch::RollOver(const std::string& alias, const std::string& name) {
+  for (auto& [old, index] : data.indexes) {
+    if (At(index.aliases, {alias.c_str(), "is_write_index"}) != true) continue;
+    index.aliases[alias]["is_write_index"] = false;
+    index.rollovers[alias] = json::object();
+    return Create(name, {{"aliases", {{alias, {{"is_write_index", true}}}}}});
+  }
+  return Refused(400, "rollover target does not point to a write index");
 }
 
 WireAnswer FakeOpenSearch::Create(const std::string& name, const json& body) {
@@ -233,6 +304,7 @@ WireAnswer FakeOpenSearch::OnIndex(const opensearch::WireRequest& request, const
   const json body = opensearch::ParseJson(request.body);
   if (action.empty() && request.method == "GET") return Describe(name, /*stats=*/false);
   if (action.empty() && request.method == "PUT") return Create(name, body);
+  if (action.starts_with("/_rollover/")) return RollOver(name, action.substr(11));
   if (!data.indexes.contains(name)) return Refused(404, "no such index");
   FakeIndex& index = data.indexes[name];
   if (action == "/_settings") return PutFakeSettings(&index, body);
@@ -246,6 +318,8 @@ WireAnswer FakeOpenSearch::OnIndex(const opensearch::WireRequest& request, const
   if (action == "/_search" || action == "/_count" || action == "/_mget")
     return OnDocuments(request, name, action);
   if (index.Has("index.blocks.read_only")) return Refused(403, "blocked");
+  if (action == "/_forcemerge")
+    return index.Has(kClosedIndex) ? Refused(400, "index_closed_exception") : Answered();
   if (action == "/_mapping" && IsTooNew(body)) return Refused(400, "unknown parameter");
   if (action == "/_mapping") index.mappings.merge_patch(body);
   if (action == "/_close") index.settings[kClosedIndex] = "true";
@@ -275,7 +349,7 @@ WireAnswer FakeOpenSearch::OnDocuments(const opensearch::WireRequest& request,
   std::deque<json> hits;
   for (const auto& [id, document] : index.searchable) {
     if (MatchesQuery(body["query"], document.sequence))
-      hits.push_back(HitOf(name, id, document, body.value("_source", false)));
+      hits.push_back(HitOf(name, id, document, body.value("_source", true)));
   }
   if (action == "/_count") return Answered({{"count", hits.size()}});
   if (body.contains("aggs")) {

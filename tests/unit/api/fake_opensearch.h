@@ -19,13 +19,14 @@ namespace drover::jobs {
 struct FakeDocument {
   uint64_t sequence = 0, version = 0;
   nlohmann::json source;
+  uint64_t term = 1;
 };
 
 struct FakeIndex {
   std::string uuid, history = "first", allocation = "own";
-  uint64_t created = 0, revision = 0, operations = 0;
+  uint64_t created = 0, revision = 0, operations = 0, term = 1;
   nlohmann::json settings = nlohmann::json::object(), mappings = nlohmann::json::object();
-  nlohmann::json aliases = nlohmann::json::object();
+  nlohmann::json aliases = nlohmann::json::object(), rollovers = nlohmann::json::object();
   std::map<std::string, FakeDocument> documents, searchable;
   std::vector<std::string> in_sync = {"own"};
   bool has_copy = true;
@@ -39,7 +40,8 @@ struct FakeIndex {
 
 struct FakeData {
   std::map<std::string, FakeIndex> indexes;
-  std::map<std::string, nlohmann::json> objects;  // by path: templates and pipelines
+  std::map<std::string, nlohmann::json> objects;  // by path: templates, pipelines and repositories
+  nlohmann::json settings = nlohmann::json::object();  // persistent
   nlohmann::json tombstones = nlohmann::json::array();
   uint64_t clock = 0;
 
@@ -65,6 +67,9 @@ class FakeOpenSearch final : public opensearch::Transport {
                  const std::string& action);
   Answer OnDocuments(const opensearch::WireRequest& request, const std::string& name,
                      const std::string& action);
+  Answer OnPlugin(const std::string& path) const;
+  Answer OnSettings(const nlohmann::json& body);
+  Answer RollOver(const std::string& alias, const std::string& name);
   Answer Create(const std::string& name, const nlohmann::json& body);
   Answer Describe(const std::string& only, bool stats);
   nlohmann::json Metadata() const;

@@ -5,7 +5,7 @@
 #include <deque>
 #include <utility>
 
-#include "controller/jobs/kept_writes/closed_shard.h"
+#include "controller/jobs/kept_writes/closed/closed_shard.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
 #include "controller/opensearch/documents/documents.h"

@@ -9,7 +9,7 @@ drover_test(drover_rollout_test unit
     node/engine_outage_test.cc rollback/failed_rollback_test.cc node/failing_test.cc phases/finishing_test.cc
     backups/former_test.cc rollback/fresh_cluster_test.cc gate/from_files_test.cc full_restart/full_stop_test.cc
     gate/gates_test.cc planning/grouping_test.cc hooks/hooks_test.cc drain/host_locks_test.cc
-    rollback/dead_ends_test.cc drain/drain_test.cc planning/inventory_test.cc phases/leaving_test.cc planning/majors_test.cc
+    rollback/changed_objects_test.cc rollback/dead_ends_test.cc drain/drain_test.cc planning/inventory_test.cc phases/leaving_test.cc planning/majors_test.cc
     phases/downtime_test.cc planning/dashboards_owner_test.cc planning/match_test.cc gate/recheck_test.cc planning/agent_protocol_test.cc
     gate/opening_test.cc planning/own_repository_test.cc planning/paths_test.cc planning/plan_test.cc rollback/refill_test.cc
     node/recovering_test.cc planning/rehearsal_test.cc node/renamed_test.cc

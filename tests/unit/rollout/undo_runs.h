@@ -33,6 +33,11 @@ inline Plan AcceptingLoss(Plan plan) {
   plan.undo->goal = std::min(plan.undo->goal, WritesGoal::kKeepMost);
   return plan;
 }
+// As with a waiver of B13.
+inline Plan StartingOpen(Plan plan) {
+  plan.request.waivers.push_back({"B13", "no client runs", "owner"});
+  return plan;
+}
 inline StatusOr<Plan> DiscardOf(const Harness& undone, int tier = 0) {
   return UndoOf(undone, tier, true);
 }

@@ -51,7 +51,7 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
 // The options also replace one that does not work.
 bool NeedsAdminCertificate(const RollBackArgs& args, const v1::Plan& plan) {
   return std::ranges::any_of(plan.checks(), &v1::CheckResult::needs_admin_certificate) ||
-         (plan.tier() == 3 && !args.admin.certificate.empty());
+         !args.admin.certificate.empty();
 }
 
 // False if the owner names none.

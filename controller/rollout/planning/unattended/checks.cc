@@ -49,7 +49,6 @@ Finding FindUnprovenReturn(const Plan& plan) {
 std::vector<std::string> ObjectsThatWouldBeLost(const Undo& undo, const Inventory& now) {
   std::vector<std::string> objects;
   for (const char* section : {kMetadataSection, kSettingSection}) {
-    if (undo.KeepsWrites() && section == std::string(kMetadataSection)) continue;
     const SectionChanges changes = CompareSection(section, undo.expected, now);
     if (!changes.error.empty())
       objects.push_back("what could not be compared (" + changes.error + ")");
@@ -104,13 +103,11 @@ CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
                          plan.request);
 }
 
-CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& world,
-                               const std::vector<std::string>& not_copied) {
+CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& world) {
   std::string loss =
       (undo.lossy && !undo.KeepsWrites()) || undo.attempt_has_served ? undo.loss : "";
-  if (loss.empty() && plan.StopsAll() && world.cluster_error.empty()) {
-    auto objects = ObjectsThatWouldBeLost(undo, TakeInventory(plan.spec, world));
-    objects.insert(objects.end(), not_copied.begin(), not_copied.end());
+  if (loss.empty() && !undo.KeepsWrites() && plan.StopsAll() && world.cluster_error.empty()) {
+    const auto objects = ObjectsThatWouldBeLost(undo, TakeInventory(plan.spec, world));
     if (!objects.empty()) loss = "loses the changes to " + Join(objects);
   }
   return Judge({.id = "U3", .title = "Data loss", .repeat = Repeat::kOnce},

@@ -24,9 +24,7 @@ void CheckUnkeptWrites(const Plan& plan, const std::vector<UnkeptWrites>& writes
 CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world);
 
 // U3, for the plan of an unattended rollback.
-// `not_copied` are the changed indexes that a copy would not keep.
-CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& world,
-                               const std::vector<std::string>& not_copied = {});
+CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& world);
 
 }  // namespace drover::rollout
 

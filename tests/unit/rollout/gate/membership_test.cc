@@ -206,7 +206,10 @@ TEST(MembershipTest, ABootstrapListOfMostlyRemovedNodesBlocks) {
   h.world.applied_file = file;
   const auto plan = testing::UndoOf(h, 3);
   ASSERT_TRUE(plan.ok()) << plan.status();
-  EXPECT_THAT(Blocks(*plan), HasSubstr("half or more of these are not nodes"));
+  EXPECT_EQ(Blocks(*plan), "");
+  Plan open = testing::StartingOpen(*plan);
+  open.checks = RunUndoChecks(open, testing::Told(h.Now()));
+  EXPECT_THAT(Blocks(open), HasSubstr("half or more of these are not nodes"));
 }
 
 }  // namespace

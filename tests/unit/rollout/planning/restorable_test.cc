@@ -124,8 +124,7 @@ TEST(WayBackTest, ThePlanAndTheOutcomeSayWhatWouldRefuseTheRollback) {
   EXPECT_THAT(open.rollout().outcome, Not(Contains(HasSubstr("not possible"))));
 
   World world = HealthyWorld();
-  world.contents.repositories = {
-      {.name = "backups", .type = "s3", .settings = {{"secret_key", "x"}}}};
+  world.repository.settings["secret_key"] = "x";
   Harness closed = UpgradeOf(world);
   const auto names_it = Contains(HasSubstr("has a secret in its settings"));
   EXPECT_THAT(WaysBackAhead(*closed.rollout().plan), names_it);

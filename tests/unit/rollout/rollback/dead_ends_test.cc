@@ -175,7 +175,7 @@ TEST(RollbackValidationTest, RestoreRequestsPassOnlyOnTheWordOfTheCluster) {
   world.restore_validation = FailedPrecondition("null_pointer_exception");
   ExpectBlocks(CheckRestoreRequests({}, world), "null_pointer_exception");
   world.restore_validation = OkStatus();
-  ExpectPasses(CheckRestoreRequests({}, world), "authorized");
+  ExpectPasses(CheckRestoreRequests({}, world), "has accepted each request");
 }
 
 TEST(RollbackValidationTest, Issue32AnAdoptedNodeReturnsToItsOriginalImage) {
@@ -299,7 +299,7 @@ TEST(RollbackOutcomeTest, NamesWhatHasComeBackWithTheData) {
 
 TEST(RollbackValidationTest, TheSnapshotCannotBeRestoredAcrossTheChangeOfTheDemoCa) {
   Harness upgrade = Finished(FullStop());
-  Plan plan = *Back(upgrade, *UndoOf(upgrade, 3)).rollout().plan;
+  Plan plan = StartingOpen(*Back(upgrade, *UndoOf(upgrade, 3)).rollout().plan);
   World world = testing::HealthyWorld();
   world.cluster.endpoints.emplace_back().certificate_issuer = "CN=Example Com Inc. Root CA";
   const auto is_refused = [&] {

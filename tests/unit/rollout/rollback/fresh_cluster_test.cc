@@ -105,8 +105,31 @@ TEST_F(FreshClusterTest, ThePlanSaysWhatHappensToIsmPolicies) {
   EXPECT_THAT(loss(), HasSubstr("returns to the ISM policy and state"));
 }
 
-TEST_F(FreshClusterTest, AMissingAdminCertificateBlocksOnceWithTheCommands) {
+TEST_F(FreshClusterTest, ClosedNodesNeedNoAdminCertificateAndNoListOfClusterManagers) {
   Plan plan = PlanBack();
+  plan.spec.auth.username = "admin";
+  EXPECT_EQ(FindCheck(RunUndoChecks(plan, undone.Now()), "B5")->verdict, Verdict::kPass);
+  Harness h = Back(undone, PlanBack());
+  h.Ask(Request::kStart);
+  std::map<bool, std::set<SettingTexts>> settings;  // by whether the start is closed
+  h.Run([&] {
+    for (const Outstanding& one : h.rollout().outstanding) {
+      const auto* start = std::get_if<StartOperation>(&one.action);
+      if (const auto* up = start == nullptr ? nullptr : std::get_if<UpService>(&start->order.verb))
+        settings[up->closed].insert(up->bootstrap);
+    }
+    return false;
+  });
+  EXPECT_THAT(settings[false], ElementsAre(IsEmpty()));
+  EXPECT_EQ(settings[true].size(), 3);
+  EXPECT_THAT(settings[true],
+              ::testing::Each(Contains(::testing::Pair(
+                  "cluster.initial_cluster_manager_nodes",
+                  AllOf(HasSubstr("os-1"), HasSubstr("os-2"), HasSubstr("os-3"))))));
+}
+
+TEST_F(FreshClusterTest, AMissingAdminCertificateBlocksOnceWithTheCommands) {
+  Plan plan = testing::StartingOpen(PlanBack());
   plan.spec.auth.username = "admin";
   World world = testing::Told(undone.Now());
   world.restore_validation = FailedPrecondition("404: no such index [logs-app]");

@@ -114,8 +114,10 @@ TEST(LossTest, WritesToAnyIndexWithADotAreNamedExceptForHousekeeping) {
     index.operations = 4;
     const WayBack way = FindWayBack(rollout, &cluster, 2);
     EXPECT_EQ(way.lossy, name != ".plugins-ml-config");
-    EXPECT_THAT(way.loss, HasSubstr(way.lossy ? "3 writes in " + name + ", by a client or a plugin"
-                                              : "no client has written"));
+    const std::string objects = name == ".app-state" ? "the objects in .app-state" : "monitors";
+    EXPECT_THAT(way.loss,
+                HasSubstr(way.lossy ? "3 writes to " + objects + ", by a client or a plugin"
+                                    : "no client has written"));
   }
 }
 

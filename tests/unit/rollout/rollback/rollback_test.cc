@@ -347,8 +347,9 @@ TEST(RollbackTest, TierThreeBlocksWhereNoClusterWouldForm) {
   undone.Ask(Request::kStart);
   undone.Run();
   World world = undone.Now();
-  const auto request = UndoRequest(undone.rollout(), 3, world);
+  auto request = UndoRequest(undone.rollout(), 3, world);
   ASSERT_TRUE(request.ok());
+  request->waivers.push_back({"B13", "no client runs", "owner"});
   const auto plan = MakeUndoPlan(PlanId("b0b0b0b0"), *request, undone.rollout(),
                                  testing::HealthySpec(), world, {});
   ASSERT_TRUE(plan.ok());

@@ -1,4 +1,4 @@
-#include "controller/jobs/kept_writes/closed_copy.h"
+#include "controller/jobs/kept_writes/closed/closed_copy.h"
 
 #include <algorithm>
 #include <map>
@@ -8,20 +8,21 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/words.h"
+#include "controller/jobs/kept_writes/closed/closed_ending.h"
+#include "controller/jobs/kept_writes/closed/closed_plan.h"
+#include "controller/jobs/kept_writes/closed/closed_shard.h"
+#include "controller/jobs/kept_writes/closed/primary_terms.h"
 #include "controller/jobs/kept_writes/closed_index.h"
-#include "controller/jobs/kept_writes/closed_plan.h"
-#include "controller/jobs/kept_writes/closed_shard.h"
 #include "controller/jobs/kept_writes/cluster_objects.h"
 #include "controller/jobs/kept_writes/lifted_settings.h"
 #include "controller/jobs/kept_writes/not_kept.h"
+#include "controller/jobs/kept_writes/objects/cluster_settings.h"
+#include "controller/jobs/kept_writes/objects/object_copy.h"
 #include "controller/jobs/kept_writes/shard_copy.h"
 #include "controller/model/ism_index.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/snapshots/ism.h"
-#include "controller/rollout/rollback/lost_writes.h"
-#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -31,8 +32,6 @@ using opensearch::Escape;
 using Indexes = std::vector<std::string>;
 using Omissions = std::vector<std::string>;
 
-constexpr char kTrialIndex[] = "drover-temporary-index";
-
 class ClosedCopier {
  public:
   explicit ClosedCopier(const CopyJob& job) : job_(job), live_(*job.plan.live), run_(job) {}
@@ -40,7 +39,10 @@ class ClosedCopier {
   Status Run(rollout::CopyResult* copy) {
     Status status = Copy();
     status.Update(ReturnLiftedSettings(
-        live_, &results_, [&] { return status.ok() && is_planned_ ? Compare() : OkStatus(); }));
+        live_, &results_, [&] { return status.ok() && is_planned_ ? Finish() : OkStatus(); }));
+    if (status.ok() && is_planned_)
+      status =
+          MatchClusterSettings(job_.plan, retained_->settings, SettingsToMatch::kAll, &results_);
     *copy = Conclude(status.ok());
     return run_.Explain(status);
   }
@@ -59,10 +61,13 @@ class ClosedCopier {
     }
     // Indexes need some of them, and others can go only after an index.
     KeptIndexes later;
+    DROVER_RETURN_IF_ERROR(MatchClusterSettings(job_.plan, retained_->settings,
+                                                SettingsToMatch::kWithoutBlocks, &later));
     DROVER_RETURN_IF_ERROR(
         MatchClusterObjects(live_, retained_->metadata, ObjectChanges::kAll, &later));
     DROVER_RETURN_IF_ERROR(RecordLiftedSettings(live_, *retained_));
     DROVER_RETURN_IF_ERROR(LiftMetadataBlocks(live_).status());
+    DROVER_RETURN_IF_ERROR(CopyObjects({job_, run_, *retained_}, &objects_));
     DROVER_RETURN_IF_ERROR(Plan());
     for (const Indexes& round : Rounds()) {
       Indexes created = round;
@@ -75,15 +80,17 @@ class ClosedCopier {
       DROVER_RETURN_IF_ERROR(CopyShards(round));
     }
     DROVER_RETURN_IF_ERROR(DeleteIndexes());
+    DROVER_ASSIGN_OR_RETURN(rollovers_, ReadRollovers(live_));
+    DROVER_RETURN_IF_ERROR(ForEach(prepared_, &ClosedCopier::MatchRollovers));
     DROVER_RETURN_IF_ERROR(ForEach(prepared_, &ClosedCopier::MatchAliasesOf));
     DROVER_RETURN_IF_ERROR(
         MatchClusterObjects(live_, retained_->metadata, ObjectChanges::kAll, &results_));
-    return MatchPolicies();
+    return PassSettingsVersions(live_, *retained_, present_, &results_);
   }
 
   // After a break, another copy has to look at each index again.
   rollout::CopyResult Conclude(bool is_whole) {
-    rollout::CopyResult copy;
+    rollout::CopyResult copy{.objects = objects_, .notes = notes_};
     for (const auto& [name, work] : plan_.indexes) {
       control::v1::KeptIndex& result = results_[name];
       if (work.shards.empty()) continue;
@@ -98,12 +105,6 @@ class ClosedCopier {
     }
     if (retained_ == nullptr) return copy;
     std::ranges::copy(retained_->doubts, std::back_inserter(copy.losses));
-    for (const auto& [name, changed] : ChooseShards(backup_, retained_->nodes)) {
-      const auto has_writes = [](const ChangedShard& one) { return one.retained.operations > 0; };
-      if (changed.is_system && !rollout::IsHousekeepingIndex(name) &&
-          std::ranges::any_of(changed.shards, has_writes))
-        copy.of_plugins.push_back(name);
-    }
     return copy;
   }
 
@@ -138,18 +139,9 @@ class ClosedCopier {
     return OkStatus();
   }
 
-  Status ReadLive() {
-    present_ = {};
-    DROVER_ASSIGN_OR_RETURN(
-        present_.marks, ReadWriteMarks(live_, opensearch::Checkpoint::kLocal, &present_.started));
-    DROVER_ASSIGN_OR_RETURN(present_.sizes, ReadShardSizes(live_));
-    DROVER_ASSIGN_OR_RETURN(present_.indexes, ReadDefinitions(live_));
-    return OkStatus();
-  }
-
   // Finds the indexes that cannot be kept, before any is deleted.
   Status Plan() {
-    DROVER_RETURN_IF_ERROR(ReadLive());
+    DROVER_ASSIGN_OR_RETURN(present_, ReadLiveState(live_));
     plan_ = PlanClosedCopy(backup_, *retained_, present_);
     is_planned_ = true;
     DROVER_RETURN_IF_ERROR(ForEach(Kept(), &ClosedCopier::CheckExact));
@@ -157,7 +149,7 @@ class ClosedCopier {
     std::erase_if(replacing,
                   [this](const std::string& one) { return !plan_.indexes[one].replaces; });
     DROVER_RETURN_IF_ERROR(
-        WithoutTemplates(live_, replacing.empty() ? Indexes() : Indexes{kTrialIndex},
+        WithoutTemplates(live_, replacing.empty() ? Indexes() : Indexes{kOwnIndex},
                          [&] { return ForEach(replacing, &ClosedCopier::TryDefinition); }));
     for (const std::string& name : Kept()) {
       // The backup's stream stays, unless all of the new one can take its place.
@@ -202,7 +194,7 @@ class ClosedCopier {
 
   Status TryDefinition(const std::string& name) {
     IndexDefinition trial = EmptyIndex(name);
-    trial.name = kTrialIndex;
+    trial.name = kOwnIndex;
     trial.mappings.erase(kTimestamp);
     trial.settings["index.number_of_replicas"] = 0;
     trial.settings.erase("index.write.wait_for_active_shards");
@@ -242,13 +234,7 @@ class ClosedCopier {
 
   Status Create(const std::string& name) {
     DROVER_RETURN_IF_ERROR(FreeName(name));
-    IndexDefinition wanted = EmptyIndex(name);
-    for (const auto& [alias, options] : IndexOf(name).aliases.items()) {
-      if (options.contains("is_write_index") && retained_->HoldersOf(alias).size() > 1 &&
-          !present_.marks.indexes.contains(alias))
-        wanted.aliases[alias] = options;
-    }
-    return CreateIndex(live_, wanted, job_.plan.version, &omissions_);
+    return CreateIndex(live_, EmptyIndex(name), job_.plan.version, &omissions_);
   }
 
   Status RollOverTo(const IndexDefinition& index) {
@@ -284,7 +270,7 @@ class ClosedCopier {
     const ClosedShardOrder order{IndexOf(name),
                                  shard,
                                  writable_.contains(name),
-                                 work.is_whole,
+                                 work.is_whole || IsAuditLog(name),
                                  std::bind_front(&CopyRun::GoOn, &run_),
                                  work.lacks_marks || job_.plan.writes.backup().is_read};
     const Status copied =
@@ -297,10 +283,15 @@ class ClosedCopier {
 
   Status CopyShards(const Indexes& names) {
     ShardsToCopy shards;
+    std::map<opensearch::ShardOfIndex, uint64_t> terms;
     for (const std::string& name : names) {
       if (failed_.contains(name)) continue;
-      for (const ChangedShard& shard : plan_.indexes[name].shards) shards.emplace_back(name, shard);
+      for (const ChangedShard& shard : plan_.indexes[name].shards) {
+        shards.emplace_back(name, shard);
+        if (shard.retained.operations > 0) terms[{name, shard.shard}] = shard.retained.term;
+      }
     }
+    DROVER_RETURN_IF_ERROR(RaisePrimaryTerms(live_, terms, std::bind_front(&CopyRun::GoOn, &run_)));
     return run_.ForEachShard(std::move(shards), std::bind_front(&ClosedCopier::CopyShard, this));
   }
 
@@ -318,6 +309,7 @@ class ClosedCopier {
     DROVER_RETURN_IF_ERROR(index.status());
     // A rollover or a restore has made an empty one.
     const bool is_own = !backup_.indexes.contains(name) && DocumentsOf(name, present_) == 0;
+    if (!backup_.indexes.contains(name) && IsAuditLog(name)) return OkStatus();
     if (!is_own && !WasDeleted(name, backup_, *retained_))
       return NeverCopied(
           "the newer version no longer had it, and has no record of its deletion, so the backup's "
@@ -335,10 +327,10 @@ class ClosedCopier {
 
   Status DeleteIndexes() {
     DROVER_RETURN_IF_ERROR(ForEach(prepared_, &ClosedCopier::Refresh));
-    DROVER_RETURN_IF_ERROR(ReadLive());
+    DROVER_ASSIGN_OR_RETURN(present_, ReadLiveState(live_));
     Indexes gone;
     for (const auto& [name, index] : present_.marks.indexes) {
-      if (!IsSystemIndex(name, index) && !retained_->marks.indexes.contains(name))
+      if (IsCopiedWhole(name, index) && !retained_->marks.indexes.contains(name))
         gone.push_back(name);
     }
     return ForEach(gone, &ClosedCopier::DeleteIfGone);
@@ -358,26 +350,13 @@ class ClosedCopier {
     return OkStatus();
   }
 
-  // Last, because a job that is attached runs after its interval. It belongs to a UUID.
-  Status MatchPolicies() {
-    if (retained_->policies.empty()) return OkStatus();
-    // The Security plugin may hide them.
-    auto present = opensearch::ReadIsmAssignments(live_);
-    if (!present.ok() && present.status().code() != StatusCode::kPermissionDenied &&
-        present_.marks.indexes.contains(rollout::kIsmIndex))
-      return present.status();
-    for (const auto& [name, wanted] : retained_->policies) {
-      if (!retained_->indexes.contains(name) || !present_.indexes.contains(name) ||
-          present_.indexes.at(name).settings.contains(kClosedSetting))
-        continue;
-      const bool has_its_job = backup_.indexes.contains(name) &&
-                               backup_.indexes.at(name).uuid == present_.marks.indexes[name].uuid;
-      if (has_its_job && (!present.ok() || present->empty() || (*present)[name] == wanted))
-        continue;
-      DROVER_RETURN_IF_ERROR(run_.GoOn(Millis(0)));
-      Status attached = opensearch::AttachIsmPolicy(live_, name, wanted);
-      if (run_.IsEndedBy(attached)) return attached;
-      if (!attached.ok()) NoteNotKept(Message(attached), 0, false, &results_[name]);
+  Status MatchRollovers(const std::string& name) {
+    if (!IndexOf(name).stream.empty() || !retained_->rollovers.contains(name)) return OkStatus();
+    for (const std::string& alias : retained_->rollovers.at(name)) {
+      if (rollovers_[name].contains(alias)) continue;
+      Status recorded = RecordRollover(live_, name, alias);
+      if (recorded.code() == StatusCode::kUnavailable) return recorded;
+      if (!recorded.ok()) omissions_.push_back("it lacks the record of its rollover of " + alias);
     }
     return OkStatus();
   }
@@ -386,41 +365,21 @@ class ClosedCopier {
     return ChangeDefinition(live_, "POST", "/" + Escape(name) + "/_refresh");
   }
 
-  // The statistics lack a shard that is just moving to another node.
-  Status ReadSettledCounts() {
-    const auto differs = [this](const std::string& name) {
-      return !IsSystemIndex(name, retained_->marks.indexes.at(name)) && !failed_.contains(name) &&
-             OtherCount(name, *retained_, present_);
-    };
-    for (int left = 4;; --left) {
-      DROVER_RETURN_IF_ERROR(ReadLive());
-      if (left == 0 || std::ranges::none_of(retained_->indexes | std::views::keys, differs))
-        return OkStatus();
-      DROVER_RETURN_IF_ERROR(run_.GoOn(Millis(1'000)));
-    }
+  // What may act on the indexes comes after their comparison.
+  Status Finish() {
+    DROVER_RETURN_IF_ERROR(CompareWithRetained(live_, *retained_, failed_, run_));
+    std::set<std::string> managed;
+    DROVER_RETURN_IF_ERROR(CopyJobs({job_, run_, *retained_, false, &managed}, &objects_));
+    DROVER_RETURN_IF_ERROR(MatchAutoManage(live_, *retained_, managed, run_));
+    return ForEach(prepared_, &ClosedCopier::ContinuePattern);
   }
 
-  // Nothing else lets the cluster open, or the ending say that every write was kept.
-  Status Compare() {
-    DROVER_RETURN_IF_ERROR(ReadSettledCounts());
-    for (const auto& [name, index] : retained_->indexes) {
-      if (IsSystemIndex(name, retained_->marks.indexes.at(name))) continue;
-      const bool is_named = results_.contains(name) && !results_[name].reason().empty();
-      const std::optional<uint64_t> had = OtherCount(name, *retained_, present_);
-      if (!present_.indexes.contains(name)) {
-        NoteNotKept("it is missing", is_named ? 0 : had.value_or(0), !is_named, &results_[name]);
-        continue;
-      }
-      if (is_named) continue;
-      if (had) {
-        NoteNotKept("it has " + std::to_string(DocumentsOf(name, present_)) +
-                        " documents, and had " + std::to_string(*had),
-                    0, true, &results_[name]);
-      }
-      if (const Indexes names = Differences(index, present_.indexes.at(name)); !names.empty())
-        NoteNotKept("it differs in " + NearestInWords(names, ""), 0, false, &results_[name]);
-    }
-    return run_.GoOn(Millis(0));
+  Status ContinuePattern(const std::string& name) {
+    DROVER_ASSIGN_OR_RETURN(
+        const std::string note,
+        ContinueDatePattern(live_, IndexOf(name), retained_->rollovers, job_.plan.version));
+    if (!note.empty()) notes_.push_back(note);
+    return OkStatus();
   }
 
   const CopyJob& job_;
@@ -434,6 +393,9 @@ class ClosedCopier {
   bool is_planned_ = false;
   Omissions omissions_;  // of the present step
   Indexes prepared_;
+  Rollovers rollovers_;  // of the live cluster
+  rollout::ObjectCounts objects_;
+  std::vector<std::string> notes_;
   std::set<std::string> failed_, writable_, matched_;  // indexes, write indexes of streams, aliases
 };
 

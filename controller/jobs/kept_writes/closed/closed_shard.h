@@ -1,7 +1,7 @@
 // Makes the documents of a closed cluster equal to those of one retained shard.
 
-#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_SHARD_H_
-#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_SHARD_H_
+#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_CLOSED_SHARD_H_
+#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_CLOSED_SHARD_H_
 
 #include <functional>
 #include <memory>
@@ -31,4 +31,4 @@ Status CopyClosedShard(const NodeAccess& retained, opensearch::RestClient& live,
 
 }  // namespace drover::jobs
 
-#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_SHARD_H_
+#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_CLOSED_SHARD_H_

@@ -1,8 +1,8 @@
 // Makes a cluster that no client can reach equal to the retained one. See
 // docs/adr/2027-01-05-the-older-version-starts-closed.md.
 
-#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_COPY_H_
-#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_COPY_H_
+#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_CLOSED_COPY_H_
+#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_CLOSED_COPY_H_
 
 #include "controller/jobs/kept_writes/copy_run.h"
 
@@ -14,4 +14,4 @@ Status CopyWhileClosed(const CopyJob& job, rollout::CopyResult* copy);
 
 }  // namespace drover::jobs
 
-#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_COPY_H_
+#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_CLOSED_COPY_H_

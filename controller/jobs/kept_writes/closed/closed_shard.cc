@@ -1,4 +1,4 @@
-#include "controller/jobs/kept_writes/closed_shard.h"
+#include "controller/jobs/kept_writes/closed/closed_shard.h"
 
 #include <algorithm>
 #include <future>

@@ -1,4 +1,4 @@
-#include "controller/jobs/kept_writes/closed_plan.h"
+#include "controller/jobs/kept_writes/closed/closed_plan.h"
 
 #include <algorithm>
 #include <iterator>
@@ -7,7 +7,6 @@
 #include "controller/jobs/kept_writes/closed_index.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::jobs {
 namespace {
@@ -179,7 +178,7 @@ ClosedPlan PlanClosedCopy(const rollout::WriteMarks& backup, const RetainedState
   }
   std::map<std::string, ChangedIndex> changes = ChooseShards(shared, retained.nodes);
   for (const auto& [name, marks] : retained.marks.indexes) {
-    if (IsSystemIndex(name, marks) || !retained.indexes.contains(name)) continue;
+    if (!retained.IsCopied(name)) continue;
     // A searchable snapshot cannot change, and a temporary node cannot open it.
     if (opensearch::At(retained.indexes.at(name).settings, {"index.store.type"}) ==
             "remote_snapshot" &&

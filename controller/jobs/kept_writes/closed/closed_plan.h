@@ -1,7 +1,7 @@
 // Decides what a closed cluster needs to equal the retained one. Pure.
 
-#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_PLAN_H_
-#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_PLAN_H_
+#ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_CLOSED_PLAN_H_
+#define DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_CLOSED_PLAN_H_
 
 #include <map>
 #include <set>
@@ -54,4 +54,4 @@ std::optional<uint64_t> OtherCount(const std::string& index, const RetainedState
 
 }  // namespace drover::jobs
 
-#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_PLAN_H_
+#endif  // DROVER_CONTROLLER_JOBS_KEPT_WRITES_CLOSED_CLOSED_PLAN_H_
