@@ -11,7 +11,7 @@ import unittest
 from collections.abc import Callable
 from typing import Any
 
-from changing_cluster_test import NO_TRIAL, QUICK, add_admin_certificate
+from changing_cluster_test import NO_TRIAL, QUICK
 from drover_lab import distribution, images, secured
 from drover_lab.oracle_client import OracleClient
 from drover_lab.rest import Cluster, HttpError
@@ -97,7 +97,6 @@ class LongOracleTest(HealthCase):
         with exclusive():
             secured.ensure([NEW, SECURED_THREE])
         self.start(NEW, repository=secured.REPOSITORY, rules=QUICK)
-        add_admin_certificate(self)
         self.upgrade_and_roll_back(SECURED_THREE)
 
 

@@ -203,7 +203,7 @@ class LongRoleTest(HealthCase):
         self.drover("upgrade", NAME, "--to", NEW, "--yes", "--accept-downtime", *NO_TRIAL)
         client.begin_new_indexes()
         client.write(300)
-        refusals = [self.drover("rollback", NAME, "--yes", status=2)]
+        refusals = [self.drover("rollback", NAME, "--yes", "--waive", "B13", "--reason", "test", status=2)]
         self.assertRegex(refusals[0], "B12.*--accept-loss")
         self.drover("rollback", NAME, *DISCARD)
         refusals.append(self.drover("rollback", NAME, *KEEP, status=2))

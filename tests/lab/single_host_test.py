@@ -18,6 +18,7 @@ from pathlib import Path
 
 from drover_lab import check, clusters, companion, distribution, drover, foreign, hosts, images, local, network, processes, registry
 from drover_lab import settings, specs, terminal
+from drover_lab.access_client import AccessClient
 from drover_lab.engine import entered
 from drover_lab.rest import Access, Cluster
 from drover_lab.shell import LabError, exclusive, run, wait_until, write_file
@@ -253,8 +254,8 @@ class LongOfficialSampleTest(SingleHostCase):
         ca = hosts.folder(HOST) / "demo-ca.pem"
         wait_until("the demo installer", lambda: "### Success" in hosts.docker(HOST, "logs", "opensearch-node1"), 600, every=2)
         hosts.docker(HOST, "cp", "opensearch-node1:/usr/share/opensearch/config/root-ca.pem", str(ca))
-        self.client = Cluster([f"https://{settings.host_address(HOST)}:9200"],
-                              Access(str(ca), "admin", distribution.ADMIN_PASSWORD, check_hostname=False))
+        access = Access(str(ca), "admin", distribution.ADMIN_PASSWORD, check_hostname=False)
+        self.client = Cluster([f"https://{settings.host_address(HOST)}:9200"], access)
         self.seed(nodes=2)
         self.client.call("PUT", "/_plugins/_security/api/internalusers/reader", {"password": "lab-Other-7c1f90!"})
         before, password = self.snapshot(), hosts.folder(HOST) / "password"
@@ -274,7 +275,11 @@ class LongOfficialSampleTest(SingleHostCase):
             if path.is_file() and "copies" not in path.parts:
                 self.assertNotIn(distribution.ADMIN_PASSWORD.encode(), path.read_bytes(), path)
 
-        self.expect(self.type_hint(output, r"rollback \.", "--yes"), 0, f"Rolled back to {OLD}")
+        client = AccessClient(self.client, access)
+        with client.running():
+            ending = self.expect(self.type_hint(output, r"rollback \.", "--yes"), 0, f"Rolled back to {OLD}")
+        self.assertEqual(client.verdict(), [])
+        self.assertRegex(" ".join(ending.split()), r"Kept the changes to \d+ users")
         self.assert_cluster(OLD, nodes=2)
         self.assertEqual({c["State"]["Status"] for c in self.containers().values()}, {"running"})
 

@@ -72,9 +72,9 @@ class Runner:
     def _register(self, step: str) -> None:
         rules = f"join_timeout: 5m, recover_stall: 1m{', pause_after: [start]' if step == 'upgrade-until-approval' else ''}"
         if self.scenario.mode != "single-host":
-            drover.cli("cluster", "apply", str(self.site.write_cluster_file(rules, admin=step == "rollback-3")))
+            drover.cli("cluster", "apply", str(self.site.write_cluster_file(rules)))
         elif {"upgrade-until-approval", "rollback-3"} & set(self.scenario.steps):
-            self._target = [".", "--cluster-file", str(self.site.write_cluster_file(rules, admin="rollback-3" in self.scenario.steps))]
+            self._target = [".", "--cluster-file", str(self.site.write_cluster_file(rules))]
         else:  # Drover discovers the cluster
             login = ["--user", secured.USER, "--password-file", str(secured.folder(NAME) / "password")]
             self._target = [".", *(login if self.scenario.secured else [])]

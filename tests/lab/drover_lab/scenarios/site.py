@@ -127,8 +127,8 @@ class Site:
             address = hosts.docker(self.projects[0].host, "port", self.projects[0].container, "9200")
             self.spec.members[0] = replace(self.spec.members[0], http_port=int(address.rsplit(":", 1)[1]))
 
-    def write_cluster_file(self, rules: str, admin: bool = False) -> Path:
-        """Names the owner's repository only, as `discover` does. Without `admin` Drover has just its role."""
+    def write_cluster_file(self, rules: str) -> Path:
+        """Names the owner's repository only, as `discover` does. Drover has just its role."""
         text = (settings.CLUSTERS / f"{NAME}.yaml").read_text()
         text = text.replace("type: fs, location: /snap", f"upgrade_folder: {self.scenario.upgrade_folder}")
         if self.scenario.mode in ("agents", "single-host"):
@@ -136,9 +136,6 @@ class Site:
             text = re.sub("tls: .*", "tls: {trust: agent}", text)
         if self.scenario.mode == "external":
             text += "files: external\n"
-        if admin:
-            tls = secured.folder(NAME)
-            text = text.replace("tls: {", f"tls: {{client_certificate: {tls}/admin.pem, client_key: {tls}/admin-key.pem, ")
         text = text.replace("rules: {", f"rules: {{{rules}, ")
         path = drover.HOME / f"{NAME}.yaml"
         path.write_text(text)
