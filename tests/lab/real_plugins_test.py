@@ -63,8 +63,8 @@ class LongTest(SecuredProject):
         wait_until("the jobs", lambda: all(self.jobs().get(name, ())[1:] == (age, "hot") for name, age in expected.items()), 300, every=5)
 
     def snapshot_policy(self, name: str) -> None:
-        self.call("POST", f"/_plugins/_sm/policies/{name}", {"creation": {"schedule": {"cron": {"expression": "0 3 1 1 *", "timezone": "UTC"}}},
-                                                             "snapshot_config": {"repository": "own"}})
+        yearly = {"schedule": {"cron": {"expression": "0 3 1 1 *", "timezone": "UTC"}}}
+        self.call("POST", f"/_plugins/_sm/policies/{name}", {"creation": yearly, "snapshot_config": {"repository": "own"}})
 
     def change_policies_and_roll_back(self, *options: str) -> None:
         with exclusive():
@@ -82,7 +82,8 @@ class LongTest(SecuredProject):
         self.says(("upgrade", ".", "--to", NEWER, *CONFIRMED, *self.login), 0)
 
         was = self.call("GET", f"{ISM}/policies/trail")
-        self.call("PUT", f"{ISM}/policies/trail?if_seq_no={was['_seq_no']}&if_primary_term={was['_primary_term']}", policy("trail*", "365d"))
+        self.call("PUT", f"{ISM}/policies/trail?if_seq_no={was['_seq_no']}&if_primary_term={was['_primary_term']}",
+                  policy("trail*", "365d"))
         self.call("POST", f"{ISM}/change_policy/trail1", {"policy_id": "trail"})
         self.call("POST", f"{ISM}/remove/traillegal")
         self.call("DELETE", f"{ISM}/policies/dropped")
@@ -108,7 +109,8 @@ class LongTest(SecuredProject):
         for number in range(2):
             self.call("PUT", f"/late/_doc/{number}?refresh", {})
         wait_until("the next rollover", lambda: "late-000003" in self.jobs(), 400, every=5)
-        failed = [name for name, one in self.call("GET", f"{ISM}/explain").items() if isinstance(one, dict) and one.get("action", {}).get("failed")]
+        failed = [name for name, one in self.call("GET", f"{ISM}/explain").items()
+                  if isinstance(one, dict) and one.get("action", {}).get("failed")]
         self.assertEqual(failed, [])
 
     def test_policies_from_the_volume_backup(self) -> None:
