@@ -21,14 +21,14 @@ from safeguards_test import HOME
 from single_host_test import NEW
 
 PLUGINS = Path(os.environ.get("DROVER_PLUGINS", "/nonexistent"))
-REPOSITORY = "opensearch-plugins"
+REPOSITORY, FROM_ONE = "opensearch-plugins", "opensearch-from-one"
 NEWER, ONE = "3.5.0", "1.3.20"
 ISM = "/_plugins/_ism"
 AT_ONCE = ("plugins.index_state_management.job_interval=1", "plugins.index_state_management.jitter=0", "DISABLE_INSTALL_DEMO_CONFIG=true")
 
 
-def image_with_plugins(version: str, base: str, plugins: str | None = None) -> str:
-    reference = images.reference(version, REPOSITORY)
+def image_with_plugins(version: str, base: str, plugins: str | None = None, repository: str = REPOSITORY) -> str:
+    reference = images.reference(version, repository)
     with images.builder() as environment, tempfile.TemporaryDirectory(dir=settings.CACHE, prefix="image-") as work:
         if plugins:
             shutil.copytree(PLUGINS / plugins, Path(work) / "plugins")
@@ -126,8 +126,8 @@ class LongTest(SecuredProject):
         with exclusive():
             secured.ensure([NEW])
             images.ensure([ONE])
-            image_with_plugins(NEW, secured.REPOSITORY)
-            older = image_with_plugins(ONE, "opensearch", ONE)
+            image_with_plugins(NEW, secured.REPOSITORY, repository=FROM_ONE)
+            older = image_with_plugins(ONE, "opensearch", ONE, FROM_ONE)
         self.start_secured(older, "DISABLE_INSTALL_DEMO_CONFIG=true")
         self.upgrade_and_add_a_user(NEW)
         self.call("PUT", f"{API}/roles/reader", {"index_permissions": [{"index_patterns": ["books"], "allowed_actions": ["read"]}]})
