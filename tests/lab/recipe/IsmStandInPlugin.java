@@ -71,9 +71,13 @@ public class IsmStandInPlugin extends Plugin implements ActionPlugin, JobSchedul
       String operation = request.param("operation");
       String[] indexes = request.param("indexes", "").split(",");
       Object policy = request.hasContent() ? request.contentParser().map().get("policy_id") : null;
+      Path file = Path.of("/snap/policies.json");
+      String policies = Files.exists(file) ? Files.readString(file) : "{\"policies\": []}";
       if (operation.equals("policies")) {
-        String policies = Files.readString(Path.of("/snap/policies.json"));
         return channel -> channel.sendResponse(new BytesRestResponse(RestStatus.OK, "application/json", policies));
+      }
+      if (policy != null && !policies.contains("\"_id\": \"" + policy + "\"")) {
+        throw new org.opensearch.OpenSearchStatusException("Could not find policy=" + policy, RestStatus.NOT_FOUND);
       }
       for (String index : indexes) {
         if (policy == null) ATTACHED.remove(index); else ATTACHED.put(index, policy);
