@@ -1,4 +1,7 @@
 #include "controller/opensearch/settings_calls.h"
+
+#include <ranges>
+
 #include "common/base/words.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -59,7 +62,9 @@ Status PutSettings(RestClient& client, const SettingChanges& persistent,
   if (!transient.empty()) body["transient"] = ToJson(transient);
   if (body.empty()) return OkStatus();
   request.body = Dump(body);
-  DROVER_RETURN_IF_ERROR(AskJson(client, request).status());
+  // A read-only cluster refuses even the values that it has.
+  const Status put = AskJson(client, request).status();
+  if (put.code() != StatusCode::kPermissionDenied) DROVER_RETURN_IF_ERROR(put);
   DROVER_ASSIGN_OR_RETURN(const nlohmann::json now,
                           AskJson(client, {.path = "/_cluster/settings?flat_settings=true",
                                            .timeout = kSettingsTimeout}));
@@ -70,8 +75,8 @@ Status PutSettings(RestClient& client, const SettingChanges& persistent,
     problem = Difference("transient", transient, settings.transient_settings);
   }
   if (problem.empty()) problem = Override(persistent, transient, settings.transient_settings);
-  return problem.empty() ? OkStatus()
-                         : FailedPrecondition("cluster " + client.spec().name + ": " + problem);
+  if (problem.empty()) return OkStatus();
+  return put.ok() ? FailedPrecondition("cluster " + client.spec().name + ": " + problem) : put;
 }
 
 // In one request, because some are valid only together, such as the disk watermarks.
@@ -101,10 +106,16 @@ StatusOr<std::vector<RejectedSettings>> PutAcceptedSettings(RestClient& client, 
 }
 
 StatusOr<std::vector<std::string>> RestoreTransientSettings(
-    RestClient& client, std::map<std::string, std::string> settings) {
-  DROVER_ASSIGN_OR_RETURN(const auto refusals, PutAcceptedSettings(client, "transient", settings));
+    RestClient& client, const std::map<std::string, std::string>& settings) {
+  auto refusals = PutAcceptedSettings(client, "transient", settings);
+  // The owner has made the cluster read-only.
+  if (Message(refusals.status()).contains("cluster_block_exception"))
+    refusals = std::vector<RejectedSettings>{
+        {settings | std::views::keys | std::ranges::to<std::vector>(), Message(refusals.status())}};
+  DROVER_RETURN_IF_ERROR(refusals.status());
   std::vector<std::string> sentences;
-  for (const auto& [names, reason] : refusals)
+  sentences.reserve(refusals->size());
+  for (const auto& [names, reason] : *refusals)
     sentences.push_back("not set again: transient " + ListInWords(names) + ": " + reason);
   return sentences;
 }

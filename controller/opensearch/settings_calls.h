@@ -22,7 +22,7 @@ struct RejectedSettings {
 StatusOr<std::vector<RejectedSettings>> PutAcceptedSettings(RestClient& client, const char* kind,
                                                             nlohmann::json settings);
 StatusOr<std::vector<std::string>> RestoreTransientSettings(
-    RestClient& client, std::map<std::string, std::string> settings);
+    RestClient& client, const std::map<std::string, std::string>& settings);
 StatusOr<std::vector<std::string>> ClearArchivedSettings(RestClient& client);
 
 }  // namespace drover::opensearch

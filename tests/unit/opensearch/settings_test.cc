@@ -103,6 +103,18 @@ TEST(PutSettings, PassesTheClustersRefusalOn) {
                                          "illegal_argument_exception: unknown setting"));
 }
 
+TEST(PutSettings, AReadOnlyClusterHoldsUpOnlyAChange) {
+  HttpServer server([](const SeenRequest& seen) {
+    return seen.method == "PUT" ? Reply{403, R"({"error":{"type":"cluster_block_exception"}})"}
+                                : Reply{200, R"({"persistent":{"x":"1"},"transient":{}})"};
+  });
+  const auto api = ApiOf(SpecOf({server.url()}));
+  EXPECT_TRUE(api->PutSettings({{"x", "1"}, {"y", std::nullopt}}, {}).ok());
+  EXPECT_EQ(api->PutSettings({{"x", "2"}}, {}).code(), StatusCode::kPermissionDenied);
+  EXPECT_THAT(api->RestoreTransientSettings({{"z", "1"}}).value(),
+              ::testing::ElementsAre(HasSubstr("not set again: transient z")));
+}
+
 TEST(ClearArchivedSettings, TakesAllAwayAndNamesThem) {
   std::string settings =
       R"({"persistent":{"archived.plugins.x":"1","b":"2"},"transient":{"archived.y":"3"}})";
