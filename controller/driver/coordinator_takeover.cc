@@ -152,8 +152,10 @@ Status LiveCoordinator::CheckBeforeHandOver(const rollout::Plan& plan, Refusal* 
 
 // What the open rollout has yet to restore is in the plan.
 Status LiveCoordinator::HandOver(const rollout::Plan& plan, const std::string& by) {
-  const std::string reason =
-      (plan.undo ? "handed over to rollback " : "replaced by rollout ") + plan.id.str();
+  const std::string reason = (plan.Reverts() ? "handed over to its revert "
+                              : plan.undo    ? "handed over to rollback "
+                                             : "replaced by rollout ") +
+                             plan.id.str();
   for (const RolloutId& id : driver_->Active()) {
     const rollout::Rollout* rollout = driver_->Find(id);
     if (!rollout::Ends(plan.request, *rollout)) continue;
