@@ -34,7 +34,8 @@ json DecodeSecurity(const ObjectKind& kind, const json& source) {
 
 // A plugin fills in false and empty values when it writes an object again.
 json WithoutEmptyValues(const json& value) {
-  if (!value.is_object()) return value == false || value == "" || value.empty() ? json() : value;
+  if (value == false || (value.is_string() ? Text(value).empty() : value.empty())) return {};
+  if (!value.is_object()) return value;
   json filled;
   for (const auto& [name, member] : value.items()) {
     if (json rest = WithoutEmptyValues(member); !rest.is_null()) filled[name] = std::move(rest);

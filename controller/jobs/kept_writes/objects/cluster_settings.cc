@@ -39,7 +39,7 @@ StatusOr<json> LiftClusterBlocks(opensearch::RestClient& client) {
   for (const char* block : {"read_only", "read_only_allow_delete", "create_index"}) {
     const std::string name = kClusterBlocks + std::string(block);
     if (!settings["persistent"].contains(name)) continue;
-    const Status put = PutAcceptedSettings(client, "persistent", {{name, nullptr}}).status();
+    Status put = PutAcceptedSettings(client, "persistent", {{name, nullptr}}).status();
     if (put.code() == StatusCode::kUnavailable) return put;
   }
   return settings["persistent"];
@@ -56,7 +56,7 @@ Status MatchClusterSettings(const KeepPlan& plan, const json& retained, Settings
         (which == SettingsToMatch::kOnlyMissing && present["persistent"].contains(name)))
       changes.erase(name);
   }
-  const Status put = PutAcceptedSettings(*plan.live, "persistent", changes).status();
+  Status put = PutAcceptedSettings(*plan.live, "persistent", changes).status();
   if (put.code() == StatusCode::kUnavailable) return put;
   if (!changes.empty()) {
     DROVER_ASSIGN_OR_RETURN(present, ReadClusterSettings(*plan.live));
