@@ -17,11 +17,18 @@ bool HasFailedOnUpgrade(const Situation& s, const NodeSituation& node) {
 std::string WorkingImage(const Situation& s, const PlanRequest& request) {
   const std::optional<Version> wanted = ParseVersion(request.to_version);
   if (!wanted || request.kind != Kind::kUpgrade || request.from_files) return "";
-  const auto has_failed_on_it = [](const NodeSituation& node) {
-    return node.progress != nullptr && node.progress->failure && node.progress->node.renewed();
+  const auto works_on_it = [&request](const NodeSituation& node) {
+    return node.image == request.image && !node.is_down && !node.has_crashed &&
+           node.progress != nullptr && node.progress->step == MemberStep::kDone;
   };
-  // The pause may have another cause, such as the very image that the owner has put there.
-  if (!request.image.empty() && std::ranges::none_of(s.nodes, has_failed_on_it)) return "";
+  const auto has_failed_by_itself = [](const NodeSituation& node) {
+    return node.has_failed || (node.progress != nullptr && node.progress->failure &&
+                               node.progress->failure->cause != health::Cause::kNone);
+  };
+  // The pause has another cause then, such as the very image that the owner has put there.
+  if (std::ranges::any_of(s.nodes, works_on_it) &&
+      std::ranges::none_of(s.nodes, has_failed_by_itself))
+    return "";
   for (const NodeSituation& node : s.nodes) {
     const auto tag = ParseVersionTag(node.image);
     if (!tag || tag->version != wanted || node.version != wanted || node.has_failed ||
