@@ -58,7 +58,8 @@ Lines RenderDiagnosis(const v1::PlanRepairResponse& response, const View& view) 
     AppendPlanRow(out, "Cause", node.cause(), Tone::kBad, view);
   }
   if (!response.nodes().empty()) return out;
-  const bool is_well = response.checks().empty() && response.advice().empty();
+  const bool is_well =
+      response.checks().empty() && response.advice().empty() && response.afterwards().empty();
   if (out.empty())
     out.emplace_back(is_well ? "Every node runs, and there is nothing to repair."
                              : "The repair has found no node to start.");

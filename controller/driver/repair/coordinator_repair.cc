@@ -276,6 +276,13 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     if (is_new_cluster) AddKnownBackups(leftovers_, history, &report);
     AdviseOnCertificates(draft.spec, world, &report);
     AdviseOnDashboards(draft.spec, world, &report);
+    for (const rollout::UnkeptWrites& writes : FindUnkeptWrites(history)) {
+      report.afterwards.push_back(
+          {"The cluster lacks writes that are only in the retained data of rollback " +
+               writes.rollback + ":",
+           writes.can_copy ? printed::KeepWrites(request.cluster)
+                           : "drover leftovers " + request.cluster});
+    }
     DROVER_ASSIGN_OR_RETURN(report.checks, Check(restart));
     report.checks = HealthProblems(std::move(report.checks),
                                    !rollout::FindFileDowngrades(draft.spec, world).empty());
