@@ -306,7 +306,7 @@ class LongLossTest(RepositoryCase):
         self.call("POST", "/closed/_close")
         wanted = {"cluster.blocks.read_only": "true", "action.auto_create_index": "false", "action.destructive_requires_name": "true"}
         self.call("PUT", "/_cluster/settings", {"persistent": wanted})
-        self.says(("rollback", ".", *ROLLBACK), 0, EVERY_WRITE, "1 document copied")
+        self.says(("rollback", ".", *ROLLBACK), PROBLEMS, EVERY_WRITE, "1 document copied", "because of cluster.blocks.read_only")
         self.assertEqual(self.call("GET", "/_cluster/settings?flat_settings=true")["persistent"], wanted)
 
     def test_what_the_older_version_cannot_have_is_a_loss(self) -> None:
