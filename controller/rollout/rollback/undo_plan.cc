@@ -344,7 +344,7 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World&
                               (tier == 0 ? "" : " " + drover::RollbackMethod(tier)) + ": " +
                               way.because);
   }
-  if (UpgradedMembers(undone, ClusterOf(world)).empty() && tier == 0) {
+  if (UpgradedMembers(undone, ClusterOf(world)).empty() && tier <= 1) {
     return FailedPrecondition("the new image has opened no volume, there is nothing to undo. " +
                               (HasEnded(undone.phase)
                                    ? "The data is still that of " + undone.plan->from_version
