@@ -67,6 +67,13 @@ TEST(KeptObjectsTest, KeepsAndCountsThem) {
               ElementsAre("3 users", "1 policy", "2 saved objects"));
 }
 
+TEST(KeptObjectsTest, TheMarkOfTheTemporaryNodesBootstrapIsNoSettingOfTheOwner) {
+  Rollback rollback(AfterOwner(), BackupWithObjects());
+  rollback.hosts.nodes["1"]->data.settings["cluster.metadata.unsafe-bootstrap"] = "true";
+  EXPECT_THAT(rollback.Run(), IsEmpty());
+  EXPECT_EQ(rollback.live->data.settings, rollback.newer.settings);
+}
+
 TEST(KeptObjectsTest, AReadOnlyClusterIsCopiedAndStaysSo) {
   FakeData newer = AfterOwner();
   newer.settings["cluster.blocks.read_only"] = "true";

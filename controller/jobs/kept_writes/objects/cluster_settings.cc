@@ -12,6 +12,9 @@ namespace {
 using nlohmann::json;
 using opensearch::At;
 
+// The tool that lets a temporary node start without the others sets it.
+constexpr char kSettingOfBootstrap[] = "cluster.metadata.unsafe-bootstrap";
+
 // Null stands for the default. What the newer version has archived keeps the backup's value.
 json ClusterSettingsToChange(const KeepPlan& plan, const json& retained, const json& present) {
   json changes = json::object();
@@ -20,7 +23,8 @@ json ClusterSettingsToChange(const KeepPlan& plan, const json& retained, const j
       const json& value = At(retained, {name.c_str()});
       if (value != At(present, {name.c_str()}) && !name.starts_with("archived.") &&
           !retained.contains("archived." + name) && name != rollout::kAllocation &&
-          plan.cleanup.Find(name) == nullptr && !rollout::IsSettingOfPlugin(name))
+          name != kSettingOfBootstrap && plan.cleanup.Find(name) == nullptr &&
+          !rollout::IsSettingOfPlugin(name))
         changes[name] = value;
     }
   }
