@@ -7,5 +7,5 @@ drover_room(drover_opensearch
     documents/bulk_writer.cc documents/documents.cc documents/page_reader.cc
     parse/parse_tasks.cc permissions.cc plugin_objects.cc http/refusal.cc http/refused_logins.cc
     http/rest_client.cc rejections.cc rest_cluster_api.cc snapshots/restore_calls.cc retry_shards.cc snapshots/searchable_snapshots.cc security_check.cc settled.cc
-    settings_calls.cc settings_versions.cc snapshots/snapshot_calls.cc http/transfer_failure.cc http/tunnel_routing.cc snapshots/upgrade_snapshots.cc
+    settings_calls.cc snapshots/restorable.cc snapshots/snapshot_calls.cc http/transfer_failure.cc http/tunnel_routing.cc snapshots/upgrade_snapshots.cc
   DEPENDS drover_base drover_rollout CURL::libcurl)

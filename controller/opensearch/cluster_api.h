@@ -168,8 +168,8 @@ class ClusterApi {
   // FAILED_PRECONDITION if it has, but another endpoint does not answer.
   virtual Status ReloadSecurity() { return OkStatus(); }
 
-  // See settings_versions.h.
-  virtual StatusOr<std::vector<std::string>> RaiseSettingsVersions(
+  // See snapshots/restorable.h.
+  virtual StatusOr<std::vector<std::string>> KeepSnapshotsRestorable(
       const std::map<std::string, uint64_t>& /*used*/) {
     return std::vector<std::string>();
   }

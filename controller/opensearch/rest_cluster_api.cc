@@ -23,10 +23,10 @@
 #include "controller/opensearch/retry_shards.h"
 #include "controller/opensearch/security_check.h"
 #include "controller/opensearch/settings_calls.h"
-#include "controller/opensearch/settings_versions.h"
 #include "controller/opensearch/snapshots/data_streams.h"
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/opensearch/snapshots/repositories.h"
+#include "controller/opensearch/snapshots/restorable.h"
 #include "controller/opensearch/snapshots/restore_calls.h"
 #include "controller/opensearch/snapshots/searchable_snapshots.h"
 #include "controller/opensearch/snapshots/snapshot_calls.h"
@@ -168,9 +168,9 @@ class RestClusterApi final : public ClusterApi {
     AddPluginObjects(client_, seen);
   }
 
-  StatusOr<std::vector<std::string>> RaiseSettingsVersions(
+  StatusOr<std::vector<std::string>> KeepSnapshotsRestorable(
       const std::map<std::string, uint64_t>& used) override {
-    return opensearch::RaiseSettingsVersions(client_, used);
+    return opensearch::KeepSnapshotsRestorable(client_, used);
   }
 
   Status Flush() override {

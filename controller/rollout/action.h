@@ -116,7 +116,8 @@ struct RestoreMetadata {  // → CallEnded, with a sentence in `names` for each 
   std::vector<RepositorySpec> repositories;
   std::vector<std::string> closed_indices;
   bool without_policies = false;  // an ISM job that is attached runs, even on a closed node
-  std::map<std::string, uint64_t> settings_versions = {};  // see opensearch::RaiseSettingsVersions
+  std::map<std::string, uint64_t> settings_versions =
+      {};  // see opensearch::KeepSnapshotsRestorable
   bool operator==(const RestoreMetadata&) const = default;
 };
 // The numbers are stored.

@@ -8,9 +8,9 @@
 
 #include "common/base/words.h"
 #include "controller/opensearch/parse/json_access.h"
-#include "controller/opensearch/settings_versions.h"
 #include "controller/opensearch/snapshots/ism.h"
 #include "controller/opensearch/snapshots/repositories.h"
+#include "controller/opensearch/snapshots/restorable.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::opensearch {
@@ -213,7 +213,7 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                 RestoreRegistration(api, one)));
   }
   if (!order.settings_versions.empty()) {
-    auto left = api.RaiseSettingsVersions(order.settings_versions);
+    auto left = api.KeepSnapshotsRestorable(order.settings_versions);
     if (left.ok() && !left->empty())
       left = std::vector{"index " + NearestInWords(*left, "") + ": " + kMayNotBeRestorable};
     DROVER_RETURN_IF_ERROR(note_all(kMayNotBeRestorable, left));

@@ -7,8 +7,8 @@
 #include "common/base/words.h"
 #include "controller/jobs/kept_writes/closed_index.h"
 #include "controller/model/ism_index.h"
-#include "controller/opensearch/settings_versions.h"
 #include "controller/opensearch/snapshots/ism.h"
+#include "controller/opensearch/snapshots/restorable.h"
 
 namespace drover::jobs {
 namespace {
@@ -47,7 +47,7 @@ Status PassSettingsVersions(opensearch::RestClient& live, const RetainedState& r
     if (newer != retained.marks.indexes.end() && newer->second.uuid == index.uuid)
       used[name] = newer->second.settings_version;
   }
-  DROVER_ASSIGN_OR_RETURN(const auto refused, RaiseSettingsVersions(live, used));
+  DROVER_ASSIGN_OR_RETURN(const auto refused, KeepSnapshotsRestorable(live, used));
   for (const std::string& name : refused)
     NoteNotKept(opensearch::kMayNotBeRestorable, 0, false, &(*results)[name]);
   return OkStatus();

@@ -12,7 +12,7 @@ namespace drover::jobs {
 
 StatusOr<LiveState> ReadLiveState(opensearch::RestClient& live);
 
-// See opensearch/settings_versions.h.
+// See opensearch/snapshots/restorable.h.
 Status PassSettingsVersions(opensearch::RestClient& live, const RetainedState& retained,
                             const LiveState& present, KeptIndexes* results);
 

@@ -2,8 +2,8 @@
 // index that a volume backup has restored would use numbers again under which the newer version has
 // stored its own; so it is with sequence numbers, by which it finds the files of a shard. Snapshots
 // then succeed, and the older version cannot restore them.
-#ifndef DROVER_CONTROLLER_OPENSEARCH_SETTINGS_VERSIONS_H_
-#define DROVER_CONTROLLER_OPENSEARCH_SETTINGS_VERSIONS_H_
+#ifndef DROVER_CONTROLLER_OPENSEARCH_SNAPSHOTS_RESTORABLE_H_
+#define DROVER_CONTROLLER_OPENSEARCH_SNAPSHOTS_RESTORABLE_H_
 
 #include <cstdint>
 #include <map>
@@ -21,9 +21,9 @@ inline constexpr char kMayNotBeRestorable[] =
 // Gives each of these indexes that exists a settings version above the `used` one, and the settings
 // that it had. Its shards get a state that no snapshot has. Returns those for which the cluster has
 // refused that.
-StatusOr<std::vector<std::string>> RaiseSettingsVersions(
+StatusOr<std::vector<std::string>> KeepSnapshotsRestorable(
     RestClient& client, const std::map<std::string, uint64_t>& used);
 
 }  // namespace drover::opensearch
 
-#endif  // DROVER_CONTROLLER_OPENSEARCH_SETTINGS_VERSIONS_H_
+#endif  // DROVER_CONTROLLER_OPENSEARCH_SNAPSHOTS_RESTORABLE_H_

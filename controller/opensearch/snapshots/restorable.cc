@@ -1,4 +1,4 @@
-#include "controller/opensearch/settings_versions.h"
+#include "controller/opensearch/snapshots/restorable.h"
 
 #include <algorithm>
 #include <ranges>
@@ -65,7 +65,7 @@ std::vector<IndexNames> InBatches(const IndexNames& indexes) {
 
 }  // namespace
 
-StatusOr<std::vector<std::string>> RaiseSettingsVersions(
+StatusOr<std::vector<std::string>> KeepSnapshotsRestorable(
     RestClient& client, const std::map<std::string, uint64_t>& used) {
   DROVER_ASSIGN_OR_RETURN(
       const nlohmann::json state,
