@@ -48,9 +48,9 @@ def policy(pattern: str | None, age: str, *actions: dict) -> dict:
 
 class LongTest(SecuredProject):
     def jobs(self) -> dict[str, tuple]:
-        """For each managed index: its policy, the version of that which it runs, and its state."""
+        """For each managed index: its policy, the version of that which it runs, its state, and whether it is enabled."""
         found = self.call("GET", f"{ISM}/explain/*,.ds-*?show_policy=true")
-        return {name: (one["policy_id"], one["policy"]["description"], one.get("state", {}).get("name"))
+        return {name: (one["policy_id"], one["policy"]["description"], one.get("state", {}).get("name"), one["enabled"])
                 for name, one in found.items() if isinstance(one, dict) and one.get("policy_id")}
 
     def policies(self) -> dict[str, object]:
@@ -60,7 +60,7 @@ class LongTest(SecuredProject):
         return found
 
     def await_jobs(self, **expected: str) -> None:
-        wait_until("the jobs", lambda: all(self.jobs().get(name, ())[1:] == (age, "hot") for name, age in expected.items()), 300, every=5)
+        wait_until("the jobs", lambda: all(self.jobs().get(name, ())[1:3] == (age, "hot") for name, age in expected.items()), 300, every=5)
 
     def snapshot_policy(self, name: str) -> None:
         yearly = {"schedule": {"cron": {"expression": "0 3 1 1 *", "timezone": "UTC"}}}

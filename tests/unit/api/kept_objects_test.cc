@@ -131,6 +131,27 @@ TEST(KeptObjectsTest, AJobFollowsItsIndexAndARemovedOneStaysRemoved) {
   EXPECT_EQ(now.indexes[kJobsIndex].documents[uuid].source["managed_index"]["index_uuid"], uuid);
 }
 
+TEST(KeptObjectsTest, AJobThatTheTemporaryNodeHasDisabledRunsAgainUnlessItHasEnded) {
+  for (const auto& [state, runs] :
+       std::vector<std::pair<json, bool>>{{{{"retry_info", {{"failed", false}}}}, true},
+                                          {{{"policy_completed", true}}, false},
+                                          {{{"action", {{"failed", true}}}}, false}}) {
+    FakeData newer = BackupWithObjects();
+    const std::string uuid = newer.indexes["logs"].uuid;
+    json job = newer.indexes[kJobsIndex].documents[uuid].source, progress = state;
+    job["managed_index"].update(
+        {{"enabled", false}, {"enabled_time", nullptr}, {"last_updated_time", 7}});
+    progress["index_uuid"] = uuid;
+    newer.indexes[kJobsIndex].Write(uuid, job);
+    newer.indexes[kJobsIndex].Write(uuid + "#metadata", {{"managed_index_metadata", progress}});
+    Rollback rollback(newer, BackupWithObjects());
+    EXPECT_THAT(rollback.Run(), IsEmpty());
+    job = rollback.live->data.indexes[kJobsIndex].documents[uuid].source["managed_index"];
+    EXPECT_EQ(job["enabled"], runs) << state;
+    EXPECT_EQ(job["enabled_time"], runs ? json(7) : json()) << state;
+  }
+}
+
 TEST(KeptObjectsTest, AMergeLeavesWhatWasChangedSinceTheRollback) {
   Rollback rollback(AfterOwner(), BackupWithObjects());
   rollback.Open();

@@ -112,6 +112,7 @@ class ObjectCopier {
       if (now_.marks.indexes.contains(name)) uuids[index.uuid] = now_.marks.indexes.at(name).uuid;
     }
     MoveIndexJobs(uuids, &wanted_);
+    EnableIndexJobs(&wanted_);
     for (const ObjectDocument& one : wanted_ | std::views::values) {
       if (order_.managed != nullptr && one.source.contains("managed_index"))
         order_.managed->insert(one.Objects().begin()->first);

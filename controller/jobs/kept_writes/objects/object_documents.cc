@@ -93,6 +93,20 @@ void MoveIndexJobs(const std::map<std::string, std::string>& uuids, ObjectDocume
   }
 }
 
+void EnableIndexJobs(ObjectDocuments* wanted) {
+  for (auto& [id, one] : *wanted) {
+    if (At(one.source, {"managed_index", "enabled"}) != false) continue;
+    const auto progress = wanted->find(id + "#metadata");
+    const json state = progress == wanted->end() ? json() : progress->second.source.front();
+    if (At(state, {"policy_completed"}) == true || At(state, {"retry_info", "failed"}) == true ||
+        At(state, {"action", "failed"}) == true)
+      continue;
+    json& job = one.source.front();
+    job["enabled"] = true;
+    job["enabled_time"] = job["last_updated_time"];
+  }
+}
+
 void MoveAdvancedSettings(const ObjectDocuments& present, ObjectDocuments* wanted) {
   const ObjectDocument* newer = NewestAdvancedSettings(*wanted);
   const ObjectDocument* older = NewestAdvancedSettings(present);

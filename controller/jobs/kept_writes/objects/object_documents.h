@@ -37,6 +37,9 @@ std::map<std::string, std::string> FindObjectIndexes(
 bool IsIndexJob(const ObjectDocument& document);
 // Gives those the UUIDs that their indexes have now, and drops those whose index is not in `uuids`.
 void MoveIndexJobs(const std::map<std::string, std::string>& uuids, ObjectDocuments* wanted);
+// ISM is off on a temporary node, so a job that is due there disables itself. This enables those
+// that have neither completed nor failed, as ISM does when it is turned on again.
+void EnableIndexJobs(ObjectDocuments* wanted);
 
 // Each version of Dashboards has a document of its own for them.
 void MoveAdvancedSettings(const ObjectDocuments& present, ObjectDocuments* wanted);
