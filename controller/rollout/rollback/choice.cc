@@ -12,7 +12,6 @@
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_refusal.h"
 #include "controller/rollout/step.h"
-#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -24,26 +23,14 @@ StatusOr<int> TierAfterAttempts(const UpgradeHistory& history, const std::string
     return one.plan->undo && one.plan->undo->rollout == id && NewImageRan(one);
   });
   if (last == history.rollouts().end() || last->plan->Reverts() || wanted > 1) return wanted;
-  const std::string attempt = last->id.str();
-  const std::string again = printed::Rollback(last->plan->spec.name);
-  if (!LacksSnapshotData(*last)) {
-    if (last->plan->undo->tier != 3 || last->phase != Phase::kPaused) return wanted;
-    // No client has written to closed nodes, and only a new plan reaches one that it has skipped.
-    const bool is_unused = IsClosed(*last) && !last->writes.was_opened();
-    if (wanted == 0 && (is_unused || std::ranges::any_of(last->members, &MemberState::skipped)))
-      return 3;
-    return FailedPrecondition("rollback " + attempt +
-                              " is paused, and clients may have written to the restored indexes. " +
-                              "To finish it: " + again +
-                              " --continue; if it cannot continue, restore the snapshot again, "
-                              "which loses those writes: " +
-                              printed::AcceptingLoss(again + " --tier 3"));
-  }
+  // B12 decides about what clients have written to a paused one.
+  if (!LacksSnapshotData(*last) && (last->plan->undo->tier != 3 || last->phase != Phase::kPaused))
+    return wanted;
   if (wanted == 0) return 3;
-  return FailedPrecondition("rollback " + attempt +
+  return FailedPrecondition("rollback " + last->id.str() +
                             " has started the nodes on empty volumes, so there are no replicas. "
                             "To restore the snapshot: " +
-                            again);
+                            printed::Rollback(last->plan->spec.name));
 }
 
 bool HasNothingToUndo(const Rollout& upgrade, const World* world) {
