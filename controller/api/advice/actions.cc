@@ -150,10 +150,10 @@ bool ReturnsToMixedVersions(const rollout::Plan& revert) {
          });
 }
 
-void AddFailed(const Rollout& rollout, Offer* offer) {
-  if (HasLeftToRevert(rollout)) {
+void AddFailed(const Rollout& rollout, const rollout::UpgradeHistory* history, Offer* offer) {
+  if (const std::optional<RolloutId> revert = FindRevertToFollow(rollout, history)) {
     return offer->Add(pb::ACTION_PURPOSE_WATCH, "Follows its revert.",
-                      printed::Request("watch", rollout::IdOfRevert(rollout.id).str()));
+                      printed::Request("watch", revert->str()));
   }
   if (rollout.plan->request.repair) {
     offer->Add(pb::ACTION_PURPOSE_DIAGNOSE, "Diagnoses the nodes again.",
@@ -238,7 +238,7 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
       break;
     case Phase::kFailed:
     case Phase::kAborted:
-      AddFailed(rollout, &offer);
+      AddFailed(rollout, history, &offer);
       break;
     case Phase::kSucceeded:
     case Phase::kRolledBack:

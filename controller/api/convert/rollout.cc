@@ -423,7 +423,11 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   OutcomeToProto(rollout, out);
   if (HasLeftToRevert(rollout)) out->set_reverted_by(rollout::IdOfRevert(rollout.id).str());
   if (plan.RevertsAutomatically()) out->set_automatic(true);
-  for (const std::string& text : DescribeUnkeptWrites(rollout)) {
+  // That revert brings every write back.
+  const bool is_handed_over =
+      rollout.phase == Phase::kAborted && FindRevertToFollow(rollout, history);
+  for (const std::string& text :
+       is_handed_over ? std::vector<std::string>() : DescribeUnkeptWrites(rollout)) {
     pb::StackProblem& shown = *out->add_problems();
     shown.set_text(text);
     shown.set_of_writes(true);

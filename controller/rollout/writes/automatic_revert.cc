@@ -27,6 +27,18 @@ RolloutId IdOfRevert(const RolloutId& rollback) {
   return RolloutId(id);
 }
 
+std::optional<RolloutId> FindRevertToFollow(const Rollout& rollback,
+                                            const UpgradeHistory* history) {
+  if (HasLeftToRevert(rollback)) return IdOfRevert(rollback.id);
+  if (history == nullptr || history->rollouts().empty() || !rollback.plan->undo ||
+      !HasEnded(rollback.phase))
+    return std::nullopt;
+  const Rollout& last = history->rollouts().front();
+  const bool takes_over = last.plan->Reverts() && !HasEnded(last.phase) &&
+                          last.plan->undo->rollout == rollback.plan->undo->rollout;
+  return takes_over && !rollback.plan->Reverts() ? std::optional(last.id) : std::nullopt;
+}
+
 StatusOr<Plan> PlanAutomaticRevert(const Rollout& rollback, const UpgradeHistory& history,
                                    const World& world) {
   DROVER_ASSIGN_OR_RETURN(const Rollout* first,

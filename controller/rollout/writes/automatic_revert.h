@@ -4,6 +4,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_WRITES_AUTOMATIC_REVERT_H_
 #define DROVER_CONTROLLER_ROLLOUT_WRITES_AUTOMATIC_REVERT_H_
 
+#include <optional>
 #include <string>
 
 #include "controller/rollout/engine.h"
@@ -17,6 +18,8 @@ std::string WhyNoRevert(const Plan& rollback);
 bool HasLeftToRevert(const Rollout& rollback);
 // The same in each controller, so it is started once.
 RolloutId IdOfRevert(const RolloutId& rollback);
+// That one, or an operator's that has ended the rollback and is still open. `history` may be null.
+std::optional<RolloutId> FindRevertToFollow(const Rollout& rollback, const UpgradeHistory* history);
 StatusOr<Plan> PlanAutomaticRevert(const Rollout& rollback, const UpgradeHistory& history,
                                    const World& world);
 
