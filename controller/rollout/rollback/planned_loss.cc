@@ -102,6 +102,9 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
       plan->spec.HasCredentials()) {
     undo.loss += std::string("; users, roles and passwords return to those in the ") +
                  (undo.tier == 3 ? "snapshot" : "backup");
+    if (const std::string& user = plan->spec.auth.username; IsNewUser(user, undo.expected, now))
+      undo.loss +=
+          ", which lacks the user " + user + ", so Drover will need another login to finish";
   }
   const bool has_ism =
       plan->documents.contains(kIsmIndex) ||

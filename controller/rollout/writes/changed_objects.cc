@@ -60,4 +60,9 @@ ChangedObjects FindObjectChanges(const Undo& undo, const World& world) {
   return changes;
 }
 
+bool IsNewUser(const std::string& name, const Inventory& before, const Inventory& now) {
+  const std::vector<std::string> added = CompareSection(kObjectSection, before, now).added;
+  return std::ranges::contains(added, "user/" + name) && !std::ranges::contains(added, "user/");
+}
+
 }  // namespace drover::rollout

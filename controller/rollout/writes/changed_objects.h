@@ -21,6 +21,9 @@ struct ChangedObjects {
 // Since the backup. The copy finds the rest.
 ChangedObjects FindObjectChanges(const Undo& undo, const World& world);
 
+// False if the users were not read both times.
+bool IsNewUser(const std::string& name, const Inventory& before, const Inventory& now);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_WRITES_CHANGED_OBJECTS_H_

@@ -40,6 +40,15 @@ TEST_F(ChangedObjectsTest, CountsThoseThatWereAddedChangedOrDeleted) {
   EXPECT_THAT(changes.lost, IsEmpty());
 }
 
+TEST_F(ChangedObjectsTest, AUserIsNewOnlyIfTheBackupIsKnownToLackIt) {
+  contents_.objects["user"] = {{{"admin", 2}, {"app", 1}}};
+  const Inventory now = TakeInventory({}, world_);
+  EXPECT_TRUE(IsNewUser("app", undo_.expected, now));
+  EXPECT_FALSE(IsNewUser("admin", undo_.expected, now));
+  contents_.objects["user"].reset();
+  EXPECT_FALSE(IsNewUser("app", TakeInventory({}, world_), now));
+}
+
 TEST_F(ChangedObjectsTest, NamesThoseThatDroversUserMayNotList) {
   contents_.objects["user"].reset();
   WriteTo(".opendistro_security");
