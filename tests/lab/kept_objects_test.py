@@ -7,7 +7,6 @@ Usage: kept_objects_test.py BIN [TEST...]
 import contextlib
 import os
 import re
-import threading
 import unittest
 import urllib.parse
 from collections.abc import Iterator
@@ -20,7 +19,7 @@ from closed_rollback_test import CONFIRMED, EVERY_WRITE, ROLLBACK, SECURED_THREE
 from drover_lab import distribution, drover, hosts, images, secured, settings, terminal
 from drover_lab.access_client import API, AccessClient
 from drover_lab.rest import Access, Cluster, HttpError
-from drover_lab.shell import LabError, exclusive, run, wait_until, write_file
+from drover_lab.shell import LabError, exclusive, repeating, run, wait_until, write_file
 from drover_lab.specs import Spec
 from drover_lab.three_nodes import NAME
 from health_test import HealthCase, main
@@ -40,23 +39,16 @@ HTTP = "plugins.security.ssl.http."
 @contextlib.contextmanager
 def refusing_the_password(case: unittest.TestCase, access: Access) -> Iterator[None]:
     """Meanwhile, tries it on the closed node of h1. Each attempt must end before any HTTP answer, and one in the handshake."""
-    stopped, outcomes = threading.Event(), []
+    outcomes = []
 
     def attempt() -> None:
-        while not stopped.wait(0.5):
-            with contextlib.suppress(LabError):
-                for container in closed_containers():
-                    port = hosts.docker(HOST, "inspect", "--format", f'{{{{index .Config.Labels "{LABEL}"}}}}', container).strip()
-                    address = hosts.docker(HOST, "port", container, port).split()[0]
-                    outcomes.append(terminal.execute(HOST, ["/usr/bin/curl", "-sSk", "-m", "5", "-u", f"{access.user}:{access.password}",
-                                                            f"https://{address}/"], Path("/")))
-    thread = threading.Thread(target=attempt)
-    thread.start()
-    try:
+        for container in closed_containers():
+            port = hosts.docker(HOST, "inspect", "--format", f'{{{{index .Config.Labels "{LABEL}"}}}}', container).strip()
+            address = hosts.docker(HOST, "port", container, port).split()[0]
+            outcomes.append(terminal.execute(HOST, ["/usr/bin/curl", "-sSk", "-m", "5", "-u", f"{access.user}:{access.password}",
+                                                    f"https://{address}/"], Path("/")))
+    with repeating(attempt, every=0.5):
         yield
-    finally:
-        stopped.set()
-        thread.join()
     case.assertEqual([one.stdout for one in outcomes if one.returncode == 0], [])
     case.assertTrue(any("alert" in one.stderr for one in outcomes), {one.stderr for one in outcomes})
 

@@ -1,17 +1,15 @@
 #!/usr/bin/env python3
 """What a success covers beyond the nodes. Usage: safe_defaults_test.py BIN [TEST...]"""
 
-import contextlib
 import os
 import shutil
 import signal
 import sys
-import threading
 import unittest
 
 from dashboards_test import dashboards
 from drover_lab import check, companion, drover, hosts, images
-from drover_lab.shell import LabError, exclusive, wait_until, write_file
+from drover_lab.shell import exclusive, repeating, wait_until, write_file
 from drover_lab.three_nodes import NAME, place
 from health_test import UPGRADE as ROLLING_UPGRADE
 from health_test import HealthCase
@@ -30,22 +28,6 @@ class OneHostTest(ServingCase):
     def transient(self):
         return self.call("GET", "/_cluster/settings?flat_settings")["transient"]
 
-    @contextlib.contextmanager
-    def client_that(self, act):
-        done = threading.Event()
-
-        def repeat():
-            while not done.wait(0.2):
-                with contextlib.suppress(LabError):
-                    act()
-        thread = threading.Thread(target=repeat)
-        thread.start()
-        try:
-            yield
-        finally:
-            done.set()
-            thread.join()
-
     def test_settings_aliases_and_writers(self):
         self.start(node("opensearch", images.reference(OLD), SINGLE))
         self.seed()
@@ -60,7 +42,7 @@ class OneHostTest(ServingCase):
             if self.trials():
                 self.call("PUT", "/.ds-events-000001/_settings", {"index.blocks.write": True})
                 self.call("PUT", "/p_2", {"aliases": {"pages": {}}})
-        with self.client_that(write_and_fail_a_rebuild):
+        with repeating(write_and_fail_a_rebuild):
             self.says(UPGRADE, "alias pages took writes", "data stream events took writes",
                       "Search was down for", "Clients were writing to logs.", status=PROBLEMS)
         self.assertEqual(self.transient(), TRANSIENT)

@@ -9,9 +9,7 @@ import json
 import os
 import re
 import shlex
-import threading
 import unittest
-from collections.abc import Iterator
 from pathlib import Path
 
 from changing_cluster_test import QUICK
@@ -19,7 +17,7 @@ from closed_faults_test import COPYING, ClosedCase, closed_containers
 from closed_rollback_test import CONFIRMED, EVERY_WRITE, ROLLBACK, assert_exact
 from drover_lab import drover, faults, hosts
 from drover_lab.oracle_client import OracleClient
-from drover_lab.shell import LabError, wait_until, write_file
+from drover_lab.shell import LabError, repeating, wait_until, write_file
 from drover_lab.specs import Spec
 from drover_lab.three_nodes import NAME, PATIENCE, Command, place
 from health_test import main
@@ -59,24 +57,14 @@ class WholeCase(ClosedCase):
         status = self.drover("status", NAME)
         self.assertNotRegex(status, "retained data|closed to clients|skip")
 
-    @contextlib.contextmanager
-    def killing_temporary_nodes(self) -> Iterator[None]:
+    def killing_temporary_nodes(self) -> contextlib.AbstractContextManager:
         """Drover starts one again that has ended, so each start is killed too."""
-        stopped = threading.Event()
-
         def kill() -> None:
-            while not stopped.wait(0.3):
-                for host in self.hosts:
-                    with contextlib.suppress(LabError):
-                        for container in hosts.docker(host, "ps", "-q", "--filter", "name=drover-rehearsal-").split():
-                            hosts.docker(host, "kill", container)
-        thread = threading.Thread(target=kill)
-        thread.start()
-        try:
-            yield
-        finally:
-            stopped.set()
-            thread.join()
+            for host in self.hosts:
+                with contextlib.suppress(LabError):
+                    for container in hosts.docker(host, "ps", "-q", "--filter", "name=drover-rehearsal-").split():
+                        hosts.docker(host, "kill", container)
+        return repeating(kill, every=0.3)
 
     def reject_a_definition(self, nodes: int) -> str:
         """Returns the command that the ending offers."""

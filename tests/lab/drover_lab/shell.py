@@ -4,8 +4,10 @@ import fcntl
 import os
 import subprocess
 import sys
+import threading
 import time
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 
 from . import settings
 
@@ -62,6 +64,24 @@ def wait_until(what: str, condition, seconds: float, every: float = 0.1, hint: s
         if time.monotonic() > end:
             raise LabError(f"{what}: not within {seconds:.0f} s" + (f"; {hint}" if hint else ""))
         time.sleep(every)
+
+
+@contextmanager
+def repeating(act: Callable[[], object], every: float = 0.2) -> Iterator[None]:
+    """Calls it again and again in a thread, also after a LabError."""
+    stopped = threading.Event()
+
+    def repeat() -> None:
+        while not stopped.wait(every):
+            with suppress(LabError):
+                act()
+    thread = threading.Thread(target=repeat)
+    thread.start()
+    try:
+        yield
+    finally:
+        stopped.set()
+        thread.join()
 
 
 @contextmanager
