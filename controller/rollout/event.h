@@ -126,6 +126,7 @@ struct CopyEnded {
   bool may_pass = false;   // that error
   bool is_open = false;    // the cluster that should be closed
   WriteMarks backup = {};  // if it has read these, it has copied nothing yet
+  bool is_down = false;    // the older version did not answer after the error
 };
 
 struct TimerFired {

@@ -26,6 +26,7 @@ from single_host_test import HOST, NEW, OLD, PAUSED
 LABEL = "drover.closed"
 COPYING = "Copying the writes"
 BATCH = 10_000
+FAILED = 4
 
 
 def closed_containers() -> list[str]:
@@ -141,6 +142,19 @@ class LongTest(ClosedCase):
         self.assert_open()
         self.assertEqual(self.count("logs"), 5)
         self.assertEqual([self.call("GET", f"/edited/_source/{key}")["by"] for key in ("0", "1")], ["opened", "newer"])
+
+    def test_the_owner_kills_the_closed_node(self) -> None:
+        self.start_one()
+        self.upgrade()
+        self.append("backlog", 80_000)
+        command = self.roll_back()
+        self.await_copy()
+        hosts.docker(HOST, "kill", *closed_containers())
+        ending = self.finish(command, FAILED)
+        self.assertIn("has stopped answering during the copy", ending)
+        self.assertNotIn("--accept-loss", ending)
+        self.assertTrue(self.serves(NEW))
+        self.assertEqual(self.count("backlog"), 80_000)
 
     def test_a_damaged_index(self) -> None:
         self.start_one()

@@ -14,7 +14,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from changing_cluster_test import QUICK
-from closed_faults_test import LABEL, closed_containers
+from closed_faults_test import FAILED, LABEL, closed_containers
 from closed_rollback_test import CONFIRMED, EVERY_WRITE, ROLLBACK, SECURED_THREE, assert_exact
 from drover_lab import distribution, drover, hosts, images, secured, settings, terminal
 from drover_lab.access_client import API, AccessClient
@@ -29,7 +29,6 @@ from repair_test import SINGLE
 from safeguards_test import HOME, PORT, PROBLEMS, REFUSED, node
 from single_host_test import HOST, NEW, PAUSED
 
-FAILED = 4
 NEW_PASSWORD = "lab-Changed-5d21b7!"
 SECRETS = re.compile(rb"\$2[aby]\$\d\d\$|PRIVATE KEY|" + NEW_PASSWORD.encode())
 NEWER_SETTING = "search.query_rewriting.enabled"  # from 3.2

@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 
 from changing_cluster_test import QUICK
-from closed_faults_test import COPYING, ClosedCase, closed_containers
+from closed_faults_test import COPYING, FAILED, ClosedCase, closed_containers
 from closed_rollback_test import CONFIRMED, EVERY_WRITE, ROLLBACK, assert_exact
 from drover_lab import drover, faults, hosts
 from drover_lab.oracle_client import OracleClient
@@ -25,7 +25,6 @@ from rehearsal_test import THREE
 from safeguards_test import HOME, PROBLEMS, REFUSED
 from single_host_test import BIN, HOST, NEW, OLD, PAUSED
 
-FAILED = 4
 OLDEST = "2.17.1"
 # Before 3.3, no version accepts it.
 NEWER_MAPPINGS = {"dynamic": "false_allow_templates"}

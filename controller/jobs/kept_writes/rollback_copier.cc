@@ -151,7 +151,8 @@ class RollbackCopier::Session {
     while (const std::optional<CopyOrder> order = Take()) {
       rollout::CopyEnded ended{order->id};
       if (order->stage == rollout::CopyStage::kOpen) ended.copy = order->rollback.writes.copy();
-      const Status status = Perform(*order, &ended);
+      std::shared_ptr<opensearch::RestClient> live;
+      const Status status = Perform(*order, &live, &ended);
       const bool is_last = order->stage != rollout::CopyStage::kPrepare && !ended.backup.is_read;
       // Its revert needs the retained data, and the memory.
       if (!status.ok() || order->stage == rollout::CopyStage::kOpen || !ended.copy.losses.empty())
@@ -161,6 +162,7 @@ class RollbackCopier::Session {
       ended.may_pass =
           status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kNotFound ||
           status.code() == StatusCode::kDeadlineExceeded || status.code() == StatusCode::kAborted;
+      ended.is_down = ended.may_pass && live && !live->Call({.path = "/"}).ok();
       if (order->stage != rollout::CopyStage::kPrepare && !is_canceled_)
         order->report(std::move(ended));
       if (is_last) retained_.reset();
@@ -209,7 +211,8 @@ class RollbackCopier::Session {
     return live;
   }
 
-  Status Perform(const CopyOrder& order, rollout::CopyEnded* ended) try {
+  Status Perform(const CopyOrder& order, std::shared_ptr<opensearch::RestClient>* live,
+                 rollout::CopyEnded* ended) try {
     const rollout::Rollout& rollback = order.rollback;
     const bool reads_marks = MustReadMarks(rollback, order.stage);
     if (!reads_marks) DROVER_RETURN_IF_ERROR(CheckMarks(MarksOfBackup(rollback)));
@@ -231,6 +234,7 @@ class RollbackCopier::Session {
         .writes = rollback.writes,
         .cleanup = rollback.cleanup};
     DROVER_ASSIGN_OR_RETURN(plan.live, Connect(order, ended));
+    *live = plan.live;
     DROVER_RETURN_IF_ERROR(AwaitPrimaries(*plan.live, [this](Millis delay) {
       retained_->KeepAlive();
       return wait_(delay);

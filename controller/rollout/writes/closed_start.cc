@@ -77,8 +77,16 @@ Loss LossByError(const Engine& e, const CopyEnded& ended) {
   return loss;
 }
 
+// That is no loss: a resume repeats the copy once it has started the nodes.
+void PauseForSilentCluster(Engine& e) {
+  e.r().writes.CloseNodes(/*copies=*/true);
+  e.r().resume_phase = Phase::kRolling;
+  Pause(e, "the cluster has stopped answering during the copy of the writes");
+}
+
 void RecordCopy(Engine& e, const CopyEnded& ended) {
   RetainedWrites& writes = e.r().writes;
+  if (ended.is_down && writes.AwaitsClosedCopy()) return PauseForSilentCluster(e);
   CopyResult copy = ended.copy;
   if (!ended.error.empty()) copy.losses.insert(copy.losses.begin(), LossByError(e, ended));
   if (writes.AwaitsClosedCopy() && !copy.losses.empty()) {
@@ -254,11 +262,8 @@ bool OnObservedBeforeOpening(Engine& e, const World& world) {
   if (!writes.KeepsNodesClosed() || !std::ranges::all_of(e.Batch(), is_filled)) return false;
   // Release 0.2.0 has asked for it with a part of the copy left.
   if (writes.AwaitsClosedCopy()) return true;
-  // That is no failure of the copy, which a resume repeats once it has started the nodes.
   if (!world.cluster_error.empty() && writes.CanKeepMore() && !writes.was_opened()) {
-    writes.CloseNodes(/*copies=*/true);
-    e.r().resume_phase = Phase::kRolling;
-    Pause(e, "the cluster has stopped answering during the copy of the writes");
+    PauseForSilentCluster(e);
     return true;
   }
   NoteOpenedNodes(e, world);
