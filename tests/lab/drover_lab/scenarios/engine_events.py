@@ -6,7 +6,9 @@ from collections.abc import Iterable
 from typing import Any
 
 from .. import hosts
+from ..shell import LabError
 
+KEPT_EVENTS = 256
 CHANGES = ("create", "start", "restart", "pause", "kill", "die", "stop", "rename", "update", "destroy")
 # The dry run creates and removes a container with this label. It inherits the project's label from an image that Compose built.
 STAND_IN = "drover.look"
@@ -27,10 +29,13 @@ def changes(events: Iterable[dict[str, Any]], project: str) -> list[str]:
 
 
 def changes_since(since: float, names: Iterable[str], project: str) -> list[str]:
-    """The changes on these hosts since a time.time(). An Engine keeps only its last 256 events, so ask soon."""
+    """The changes on these hosts since a time.time(). It fails if an Engine may have forgotten some."""
     found = []
     for host in names:
         period = ["--since", f"{since:.6f}", "--until", f"{time.time():.6f}"]
-        lines = hosts.docker(host, "events", *period, "--filter", "type=container", "--format", "{{json .}}").splitlines()
-        found += [f"{host}: {change}" for change in changes(map(json.loads, lines), project)]
+        lines = hosts.docker(host, "events", *period, "--format", "{{json .}}").splitlines()
+        if len(lines) >= KEPT_EVENTS:
+            raise LabError(f"the Engine of {host} keeps only {KEPT_EVENTS} events, so earlier changes of {project} are unknown")
+        events = (event for event in map(json.loads, lines) if event["Type"] == "container")
+        found += [f"{host}: {change}" for change in changes(events, project)]
     return found
