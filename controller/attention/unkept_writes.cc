@@ -1,7 +1,7 @@
 
-#include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/attention/rules.h"
+#include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::attention {
 
@@ -18,11 +18,8 @@ void AddUnkeptWritesItems(const State& state, Result* result) {
       if (reasons.empty()) reasons.emplace_back("they have not been copied yet");
       if (!writes.is_latest)
         reasons.emplace_back("a later upgrade or rollback has ended the chance to copy them");
-      const ItemText text{
-          "writes " + writes.rollback,
-          name + " lacks writes that are only in the retained data of rollback " + writes.rollback,
-          Joined(reasons, "; "),
-          writes.can_copy ? printed::KeepWrites(name) : "drover leftovers " + name};
+      const ItemText text{"writes " + writes.rollback, name + " " + DescribeLack(writes),
+                          Joined(reasons, "; "), CommandFor(writes, name)};
       pb::AttentionItem& item =
           AddItem(pb::ATTENTION_KIND_ROLLOUT_PROBLEM, pb::SEVERITY_WARNING, text, Time(), result);
       if (writes.can_copy) item.set_purpose(pb::ACTION_PURPOSE_KEEP_WRITES);

@@ -278,10 +278,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     AdviseOnDashboards(draft.spec, world, &report);
     for (const rollout::UnkeptWrites& writes : FindUnkeptWrites(history)) {
       report.afterwards.push_back(
-          {"The cluster lacks writes that are only in the retained data of rollback " +
-               writes.rollback + ":",
-           writes.can_copy ? printed::KeepWrites(request.cluster)
-                           : "drover leftovers " + request.cluster});
+          {"The cluster " + DescribeLack(writes) + ":", CommandFor(writes, request.cluster)});
     }
     DROVER_ASSIGN_OR_RETURN(report.checks, Check(restart));
     report.checks = HealthProblems(std::move(report.checks),
