@@ -191,7 +191,9 @@ Status RetainedNode::Start() {
     return delay <= kLongestBusyWait ? wait_(delay) : Unavailable("its temporary node has failed");
   });
   DROVER_ASSIGN_OR_RETURN(settings_, LiftClusterBlocks(*client_));
-  if (settings_.dump().contains(kClusterBlocks)) DROVER_RETURN_IF_ERROR(node->StopJobs());
+  const auto is_block = [](const auto& one) { return one.key().starts_with(kClusterBlocks); };
+  if (const auto all = settings_.items(); std::any_of(all.begin(), all.end(), is_block))
+    DROVER_RETURN_IF_ERROR(node->StopJobs());
   DROVER_ASSIGN_OR_RETURN(metadata_blocks_, LiftMetadataBlocks(*client_));
   return OkStatus();
 }
