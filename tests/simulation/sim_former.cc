@@ -77,8 +77,12 @@ OperationEnd SimHost::MakeAnew(const OperationId& id, const rollout::UpService& 
     why = "it would be of " + file_image_;
   if (!up.kept.version.empty() &&
       rollout::ParseVersion(opened_by_) > rollout::ParseVersion(up.kept.version))
-    why = "a newer version than " + up.kept.version + " has opened its data";
+    return Failed(OperationErrorCode::kNewerData,
+                  "a newer version than " + up.kept.version + " has opened its data");
   if (!why.empty()) return Failed(OperationErrorCode::kInvalidProject, why);
+  // Its own files may have no list of cluster managers.
+  if (up.closed && opened_by_.empty() && cluster_.MayBeManager(node()) && up.bootstrap.empty())
+    promises_.Violated(node() + " starts closed on an empty volume, and cannot form a cluster");
   promises_.OnUp(id, built_ && file_image_ == delivered_
                          ? rollout::WithTag(file_image_, image->second)
                          : file_image_);
