@@ -102,9 +102,9 @@ OperationState ToState(pb::OperationState state, OperationState unknown) {
 }
 
 OperationErrorCode ToCode(pb::OperationErrorCode code) {
-  static_assert(static_cast<int>(OperationErrorCode::kHookFailed) ==
-                pb::OPERATION_ERROR_CODE_HOOK_FAILED);
-  const bool known = code >= 0 && code <= pb::OPERATION_ERROR_CODE_HOOK_FAILED;
+  static_assert(static_cast<int>(OperationErrorCode::kNewerData) ==
+                pb::OPERATION_ERROR_CODE_NEWER_DATA);
+  const bool known = code >= 0 && code <= pb::OPERATION_ERROR_CODE_NEWER_DATA;
   return known ? static_cast<OperationErrorCode>(code) : OperationErrorCode::kInternal;
 }
 

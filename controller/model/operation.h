@@ -190,7 +190,8 @@ enum class OperationErrorCode {
   kUnsupportedVerb,
   kRegistryUnreachable,
   kInternal,
-  kHookFailed
+  kHookFailed,
+  kNewerData
 };
 
 // In the order of drover.agent.v1.TrialOutcome.

@@ -144,6 +144,7 @@ drover_room(drover_rollout
     rollback/undoing.cc
     rollback/undone.cc
     rollback/unmoved_data.cc
+    rollback/newer_data.cc
     phases/rolling.cc
     rolling/new_shards.cc
     rolling/rolling_steps.cc

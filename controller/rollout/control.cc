@@ -14,6 +14,7 @@
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/closing.h"
 #include "controller/rollout/returning/return_to_service.h"
+#include "controller/rollout/rollback/newer_data.h"
 #include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
@@ -203,6 +204,7 @@ Status CanRelease(const Rollout& rollout, const Asked& asked) {
                               ", not paused; see drover rollout watch " + id);
   }
   if (asked.only_answers) return CanAnswer(rollout);
+  DROVER_RETURN_IF_ERROR(CheckRestoredData(rollout));
   // Somebody may still be working on the host.
   if (HoldsNodes(rollout)) {
     const std::string& host = DrainOf(rollout)->host;
@@ -349,6 +351,7 @@ Status CanAsk(const Rollout& rollout, const Asked& asked) {
                                   printed::Pause(id) + " stops it after them");
       }
       if (const std::string why = StandsBetween(rollout); !why.empty()) {
+        DROVER_RETURN_IF_ERROR(CheckRestoredData(rollout));
         return FailedPrecondition(why);
       }
       return CheckClusterCanReturn(rollout);

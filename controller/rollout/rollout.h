@@ -85,6 +85,8 @@ struct MemberFailure {
   bool other_data = false;
   health::Cause cause = health::Cause::kNone;  // none if an operation has failed, and not the node
   std::string root_cause = {};
+  // A rollback has restored its data, and the newer version has it again. It cannot continue.
+  bool newer_data = false;
   bool operator==(const MemberFailure&) const = default;
 };
 

@@ -6,6 +6,7 @@
 
 #include "controller/api/advice/actions.h"
 #include "controller/rollout/control.h"
+#include "controller/rollout/rollback/newer_data.h"
 #include "tests/simulation/run.h"
 #include "tests/simulation/world_faults.h"
 
@@ -225,6 +226,7 @@ void Simulation::FollowSuggestion(bool gives_up) {
     }
   }
   if (chosen) return Command(*chosen);
+  if (Restored() && !CheckRestoredData(rollout).ok()) return Command(rollout::Request::kClose);
   if (rollout.phase == Phase::kPaused) {
     promises_.Violated("dead end: paused, and no command is suggested: " + rollout.reason);
   }

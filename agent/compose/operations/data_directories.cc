@@ -118,10 +118,9 @@ Status CheckDataVersion(Engine* engine, const ContainerDetail& container, const 
     if (!directory.ok() ||
         ReadNodeMetadata(*directory).node.value_or(NameAndVersion()).version <= id)
       continue;
-    return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
+    return VerbError(v1::OPERATION_ERROR_CODE_NEWER_DATA,
                      "The container " + container.name + " was not started: a newer version than " +
-                         kept.version() +
-                         " has opened its data. Roll back again, which replaces it");
+                         kept.version() + " has opened its data");
   }
   return OkStatus();
 }

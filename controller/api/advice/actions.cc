@@ -16,6 +16,7 @@
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/choice.h"
+#include "controller/rollout/rollback/newer_data.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rolling/skipping.h"
@@ -111,6 +112,8 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   const bool back_first = offer->CanRollBack() && RecommendsRollback(rollout, offer->CanRebuild());
   if (back_first) offer->RollBack();
   GoOn(rollout, failed, offer);
+  const bool is_stuck = !CheckRestoredData(rollout).ok();
+  if (is_stuck) offer->RollBack("Creates a new rollback plan.", rollout.plan->undo->rollout);
   const bool none_down = (failed.empty() || HasReturned(rollout) || rollout.plan->request.repair) &&
                          !HoldsNodes(rollout);
   offer->Ask({Request::kAbort, "", ""},
@@ -121,6 +124,7 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
     offer->RollBack("Creates a new rollback plan.", rollout.plan->undo->rollout);
   offer->RollBackToSnapshot();
   offer->RollBackLastUpgrade();
+  if (is_stuck) offer->Close();
   for (const PlannedMember* member : failed) {
     // After a return, that would be the log of the previous container.
     if (LacksAgent(rollout, *member) || HasReturned(rollout)) continue;
@@ -225,7 +229,11 @@ void AddRunning(const Rollout& rollout, Offer* offer) {
                      "is stuck.");
   }
   offer->Ask({Request::kAbort, "", ""}, "Starts stopped nodes, then aborts.", CostOfAbort(rollout));
-  if (rollout.phase == Phase::kRestoring && !IsPausing(rollout)) offer->Close();
+  if (rollout.phase != Phase::kRestoring || IsPausing(rollout)) return;
+  offer->Add(pb::ACTION_PURPOSE_FIX_CLUSTER_FILE,
+             "If the cluster's endpoints or credentials have changed: correct its file.",
+             "drover cluster apply FILE");
+  offer->Close();
 }
 
 }  // namespace

@@ -91,9 +91,6 @@ void Offer::Revert() {
 }
 
 void Offer::Close() {
-  Add(pb::ACTION_PURPOSE_FIX_CLUSTER_FILE,
-      "If the cluster's endpoints or credentials have changed: correct its file.",
-      "drover cluster apply FILE");
   Add(pb::ACTION_PURPOSE_CLOSE,
       "If it cannot finish: ends it, and lists what is left to do by hand.", printed::Close(id_));
 }

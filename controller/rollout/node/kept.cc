@@ -22,6 +22,7 @@ bool WasRefused(const OperationEnd& end) {
     case OperationErrorCode::kFileChanged:
     case OperationErrorCode::kInvalidProject:
     case OperationErrorCode::kImageNotFound:
+    case OperationErrorCode::kNewerData:
     case OperationErrorCode::kUnsupportedVerb:
       return true;
     default:

@@ -331,6 +331,7 @@ void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const O
                  e.planned(i).host + ": " + end.message +
                  (former ? "; it is running in its previous container again" : ""),
              evidence);
+  e.member(i).failure->newer_data = end.error == OperationErrorCode::kNewerData;
   // What its log says is not about this.
   if (serves || end.nothing_moved) e.member(i).failure->aftermath = Aftermath::kSettled;
 }

@@ -8,6 +8,7 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/snapshotting.h"
 #include "controller/rollout/repair/restored_backup.h"
+#include "controller/rollout/rollback/newer_data.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -66,7 +67,8 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
 
 std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
   const std::string who = planned.name + " on " + planned.host;
-  const std::string image = m.NewImageRan() ? planned.to_image : planned.from_image;
+  const std::string image =
+      m.NewImageRan() && !HasNewerData(m) ? planned.to_image : planned.from_image;
   const std::string up = "run with the directory and variables of project " + planned.project +
                          ": docker compose up -d --no-deps " + planned.service;
   if (m.node.volume_changed() && m.aside.empty()) {
@@ -75,7 +77,7 @@ std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
   if (m.failure && m.failure->other_data) {
     return who + ": make its mount lead to the original data before you start it";
   }
-  if (m.closed) {
+  if (m.closed && !HasNewerData(m)) {
     return who + " is closed to clients. To open it with the data that it has, " + up;
   }
   if (m.node.stopped()) {

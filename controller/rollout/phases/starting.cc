@@ -18,6 +18,7 @@
 #include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/returning/return_to_service.h"
+#include "controller/rollout/rollback/newer_data.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/service/serving.h"
 
@@ -50,9 +51,10 @@ bool IsOfFile(const Verb& verb) {
   return std::holds_alternative<RestoreFile>(verb) || std::holds_alternative<SetImage>(verb);
 }
 
-// It runs with the old image, and its file may name the new one.
+// It needs the old image, and its file may name the new one.
 bool OwesFile(const Engine& e, const MemberState& m) {
   if (e.plan().request.repair) return false;
+  if (HasNewerData(m)) return m.node.file_uncertain() && m.attempts < kMaxAttempts;
   return e.plan().ChangesImages() && RunsAgain(m) && !m.NewImageRan() &&
          (m.node.file_uncertain() || !m.set_image.empty()) && m.attempts < kMaxAttempts;
 }
@@ -67,7 +69,7 @@ void OrderFile(Engine& e, int i) {
     return;
   }
   const SetImage set =
-      m.NewImageRan()
+      m.NewImageRan() && !HasNewerData(m)
           ? SetImage{planned.service, planned.to_image, planned.from_image, planned.along}
           : SetImage{planned.service, planned.from_image, planned.to_image, {}, true};
   e.Order(i, "settle-file", set, kStartLimit);
@@ -258,7 +260,7 @@ bool AnyAwaited(const Engine& e) {
 
 bool StartsAgain(const Engine& e, const MemberState& m) {
   if (!m.node.stopped() || m.restoring.awaited || !m.restoring.fate.empty()) return false;
-  if (m.failure && m.failure->other_data) return false;
+  if ((m.failure && m.failure->other_data) || HasNewerData(m)) return false;
   // A refusal changes nothing, also if an adoption has found the node down.
   if (e.r().refused != Refused::kNone && !WasStoppedOnce(m)) return false;
   if (MixesVersions(e)) return false;
@@ -349,7 +351,8 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
   }
   // Files that another tool owns may be reverted at any time.
   const bool hopeless =
-      end.error == OperationErrorCode::kFileChanged && !e.plan().request.from_files;
+      end.error == OperationErrorCode::kNewerData ||
+      (end.error == OperationErrorCode::kFileChanged && !e.plan().request.from_files);
   const bool again = !hopeless && MustStart(e, i);
   if (!again && (hopeless || ++m.attempts >= kMaxAttempts)) {
     return GiveUpOn(e, i, "could not be started: " + end.message);

@@ -117,7 +117,7 @@ DROVER_STORED(rollout::WaitCondition, kind, subject)
 DROVER_STORED(rollout::Wait, reason, since, until, ends_when, before, before_since, told)
 DROVER_STORED(rollout::CellTimes, started_at, ended_at, failed, text, bytes_done, bytes_total)
 DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, aftermath, other_data,
-              cause, root_cause)
+              cause, root_cause, newer_data)
 DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
 DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, volume_changed_,
               new_image_, ran_before_stop_, restarted_)
