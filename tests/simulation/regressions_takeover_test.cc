@@ -126,6 +126,15 @@ TEST(Regression, AnAbortLeavesNoNodeThatAnotherControllerHasClosed) {
     Abort at=29089)");
 }
 
+TEST(Regression, ARevertedRollbackIsNotResumedByAnotherController) {
+  ExpectNoViolation(R"(seed=8210244 undo=2 full_stop no_repository watches
+    SecondController at=11823)");
+  ExpectNoViolation(R"(seed=7407041 undo=2 full_stop hooks
+    AgentDiesAfterWrite count=5
+    NodeJoinsAndLeaves host=2 at=7145
+    RestoredBackup at=10770)");
+}
+
 TEST(Regression, ALateStopOfAReturnSparesTheOldVersion) {
   ExpectNoViolation(R"(seed=6700039993 major full_stop no_repository watches
     EngineDown at=11605 lasts=17145

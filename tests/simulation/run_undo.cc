@@ -1,5 +1,6 @@
 // Runs that are undone: an undisturbed rollout, then its rollback among the faults.
 #include <algorithm>
+#include "controller/rollout/rollback/newer_data.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/writes/closed_start.h"
@@ -103,7 +104,11 @@ void Simulation::CheckClosedNodes() {
     promises_.Violated("11: the rollback is paused, and could be reverted: " + rollout.reason);
   for (const auto& each : hosts_) {
     if (!each->closed() || !each->running()) continue;
-    if (Ended()) promises_.Violated(Name(rollout.phase) + " and " + each->node() + " is closed");
+    // The operator has closed a rollback that another controller had half reverted.
+    const bool is_listed = OutcomeText(rollout).contains(each->name() + " is closed to clients");
+    if (Ended() && !promises_.Exempt(Exemption::kNodeTwoControllers,
+                                     is_listed && !CheckRestoredData(rollout).ok() && Restored()))
+      promises_.Violated(Name(rollout.phase) + " and " + each->node() + " is closed");
     if (DescribeClosing(rollout).empty())
       promises_.Violated("paused, and nobody says that " + each->node() + " is closed");
   }
