@@ -3,7 +3,6 @@
 #include <ranges>
 
 #include "common/base/words.h"
-#include "controller/model/access_fault.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_cluster.h"
@@ -109,8 +108,8 @@ StatusOr<std::vector<RejectedSettings>> PutAcceptedSettings(RestClient& client, 
 StatusOr<std::vector<std::string>> RestoreTransientSettings(
     RestClient& client, const std::map<std::string, std::string>& settings) {
   auto refusals = PutAcceptedSettings(client, "transient", settings);
-  // As when the owner has made the cluster read-only.
-  if (rollout::FaultOf(refusals.status()) == rollout::AccessFault::kPermission)
+  // The owner has made the cluster read-only.
+  if (Message(refusals.status()).contains("cluster_block_exception"))
     refusals = std::vector<RejectedSettings>{
         {settings | std::views::keys | std::ranges::to<std::vector>(), Message(refusals.status())}};
   DROVER_RETURN_IF_ERROR(refusals.status());
