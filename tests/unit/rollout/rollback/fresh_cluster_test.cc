@@ -411,7 +411,7 @@ TEST_F(FreshClusterTest, OnceTheNodesAreEmptyTheNextAttemptRestoresTheSnapshotTo
   h.Run();
   Rollout restored = h.rollout();
   restored.phase = Phase::kPaused;
-  EXPECT_FALSE(choose(0, {restored}).ok());
+  EXPECT_EQ(choose(0, {restored})->method, RollbackMethod::kSnapshot);
   EXPECT_EQ(choose(3, {restored})->method, RollbackMethod::kSnapshot);
 }
 
