@@ -70,10 +70,11 @@ class ClosedCase(HealthCase):
         self.assertTrue(closed_containers(), command.text())
         return command
 
-    def await_copy(self) -> None:
+    def await_copy(self) -> Command:
         command = self.roll_back()
         wait_until("the copy", lambda: COPYING in command.text() or command.process.poll() is not None, PATIENCE, every=0.05)
         self.assertIn(COPYING, command.text())
+        return command
 
     def start_controller(self) -> None:
         drover.start_controller()
@@ -147,8 +148,7 @@ class LongTest(ClosedCase):
         self.start_one()
         self.upgrade()
         self.append("backlog", 80_000)
-        command = self.roll_back()
-        self.await_copy()
+        command = self.await_copy()
         hosts.docker(HOST, "kill", *closed_containers())
         ending = self.finish(command, FAILED)
         self.assertIn("has stopped answering during the copy", ending)
