@@ -6,6 +6,7 @@ drover_room(drover_convert
     convert/drain.cc
     convert/host.cc
     convert/plan_promises.cc
+    convert/problems.cc
     convert/rollout.cc
     convert/rollout_view.cc
     convert/snapshot.cc convert/volume_backup.cc

@@ -5,6 +5,7 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/drain.h"
 #include "controller/api/convert/plan_promises.h"
+#include "controller/api/convert/problems.h"
 #include "controller/api/convert/release_lookup.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/checks/checks.h"
@@ -16,7 +17,6 @@
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/writes/automatic_revert.h"
-#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::api {
 namespace {
@@ -423,24 +423,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   OutcomeToProto(rollout, out);
   if (HasLeftToRevert(rollout)) out->set_reverted_by(rollout::IdOfRevert(rollout.id).str());
   if (plan.RevertsAutomatically()) out->set_automatic(true);
-  // That revert brings every write back.
-  const bool is_handed_over =
-      rollout.phase == Phase::kAborted && FindRevertToFollow(rollout, history);
-  for (const std::string& text :
-       is_handed_over ? std::vector<std::string>() : DescribeUnkeptWrites(rollout)) {
-    pb::StackProblem& shown = *out->add_problems();
-    shown.set_text(text);
-    shown.set_of_writes(true);
-  }
-  for (const rollout::StackProblem& problem : rollout.stack.problems) {
-    pb::StackProblem& shown = *out->add_problems();
-    shown.set_text(problem.text);
-    shown.set_command(problem.command);
-    if (problem.service.empty()) continue;
-    shown.mutable_service()->set_host(problem.host);
-    shown.mutable_service()->set_project(problem.project);
-    shown.mutable_service()->set_service(problem.service);
-  }
+  ProblemsToProto(rollout, history, out);
   out->set_returned_to_service(rollout::HasReturned(rollout));
   DrainToProto(rollout, out);
   for (const auto& check : rollout.checks) ToProto(check, out->add_checks());
