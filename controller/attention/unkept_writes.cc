@@ -1,7 +1,7 @@
 
 #include "common/base/words.h"
 #include "controller/attention/rules.h"
-#include "controller/rollout/writes/unkept_history.h"
+#include "controller/rollout/planning/unkept_advice.h"
 
 namespace drover::attention {
 

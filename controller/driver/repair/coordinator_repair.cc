@@ -17,6 +17,7 @@
 #include "controller/rollout/planning/health/dependencies.h"
 #include "controller/rollout/planning/snapshots/unfinished_restore.h"
 #include "controller/rollout/planning/unattended/checks.h"
+#include "controller/rollout/planning/unkept_advice.h"
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/repair/repair_plan.h"

@@ -1,8 +1,6 @@
 #include "controller/rollout/writes/unkept_history.h"
 
 #include <algorithm>
-
-#include "common/base/printed_commands.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/writes/planned_copy.h"
@@ -33,14 +31,6 @@ bool HasOtherDocuments(const std::string& name, const IndexMarks& now, const Wri
       return true;
   }
   return false;
-}
-
-std::string DescribeLack(const UnkeptWrites& writes) {
-  return "lacks writes that are only in the retained data of rollback " + writes.rollback;
-}
-
-std::string CommandFor(const UnkeptWrites& writes, const std::string& cluster) {
-  return writes.can_copy ? printed::KeepWrites(cluster) : "drover leftovers " + cluster;
 }
 
 std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history) {

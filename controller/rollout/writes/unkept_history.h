@@ -18,10 +18,6 @@ bool HasOtherDocuments(const std::string& name, const IndexMarks& now, const Wri
 
 // Newest first. A revert brings them back.
 std::vector<UnkeptWrites> FindUnkeptWrites(const UpgradeHistory& history);
-// "lacks writes that …", for the cluster as the subject.
-std::string DescribeLack(const UnkeptWrites& writes);
-// It copies them, or shows the data that has them.
-std::string CommandFor(const UnkeptWrites& writes, const std::string& cluster);
 
 // Whether `name` is the retained data that has the rollback's writes.
 bool HoldsWritesOf(const std::string& name, const Rollout& rollback);
