@@ -52,6 +52,21 @@ def refusing_the_password(case: unittest.TestCase, access: Access) -> Iterator[N
     case.assertTrue(any("alert" in one.stderr for one in outcomes), {one.stderr for one in outcomes})
 
 
+@contextlib.contextmanager
+def without_secrets_in_arguments(case: unittest.TestCase) -> Iterator[None]:
+    """It samples the processes of all hosts and containers, so it can miss a short one."""
+    seen = set()
+
+    def look() -> None:
+        for file in Path("/proc").glob("[0-9]*/cmdline"):
+            with contextlib.suppress(OSError):
+                seen.add(file.read_bytes())
+    with repeating(look, every=0.1):
+        yield
+    case.assertTrue(any(b"compose" in arguments for arguments in seen))
+    case.assertEqual([arguments.split(b"\0")[0] for arguments in seen if SECRETS.search(arguments)], [])
+
+
 class AccessCase(HealthCase):
     def start_secured(self, repository: str, version: str, nodes: int) -> None:
         self.start(version, repository=repository, nodes=nodes, rules=QUICK)
@@ -65,7 +80,7 @@ class AccessCase(HealthCase):
     def upgrade_and_roll_back(self, newer: str, older: str, *options: str) -> str:
         self.drover("upgrade", NAME, "--to", newer, *CONFIRMED)
         self.change_own_password()
-        with self.client.running(), refusing_the_password(self, self.spec.access):
+        with self.client.running(), refusing_the_password(self, self.spec.access), without_secrets_in_arguments(self):
             ending = self.drover("rollback", NAME, *options)
         assert_exact(self, self.client)
         self.assertEqual({self.own_version(member) for member in self.spec.members}, {older})
