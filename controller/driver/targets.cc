@@ -329,9 +329,7 @@ class TargetLookup {
 
   [[nodiscard]] bool AllRun(const std::string& image) const {
     return std::ranges::all_of(spec_.members, [&](const rollout::MemberSpec& member) {
-      const rollout::HostView* host = world_.Host(member.host);
-      const auto* project = host == nullptr ? nullptr : host->Project(member.project);
-      const auto* service = project == nullptr ? nullptr : project->Service(member.service);
+      const rollout::ServiceView* service = world_.KnownService(member);
       return service != nullptr && service->container && service->container->image == image &&
              service->container->image_id == service->image_id;
     });

@@ -44,9 +44,7 @@ std::string VersionsInImages(fleet::Agents& agents, const rollout::ClusterSpec& 
   const rollout::World world = driver::ReportedWorld(agents, spec, "");
   std::set<std::string> images, versions;
   for (const rollout::MemberSpec& node : spec.members) {
-    const rollout::HostView* host = world.Host(node.host);
-    const auto* reported = host == nullptr ? nullptr : host->Project(node.project);
-    const auto* service = reported == nullptr ? nullptr : reported->Service(node.service);
+    const rollout::ServiceView* service = world.KnownService(node);
     if (service == nullptr || !service->container || service->container->state != "running")
       return "";
     if (!images.insert(service->container->image_id).second) continue;

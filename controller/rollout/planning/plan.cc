@@ -273,6 +273,11 @@ const ProjectView* World::Project(const std::string& host, const std::string& pr
   return it == projects.end() ? nullptr : &it->second;
 }
 
+const ProjectView* World::KnownProject(const std::string& host, const std::string& project) const {
+  const ProjectView* fresh = Project(host, project);
+  return fresh != nullptr || Host(host) == nullptr ? fresh : Host(host)->Project(project);
+}
+
 const ServiceView* World::Service(const std::string& host, const std::string& project,
                                   const std::string& service) const {
   const ProjectView* found = Project(host, project);

@@ -82,9 +82,7 @@ std::vector<Application> ApplicationsOf(const ClusterSpec& spec, const World& wo
   for (const MemberSpec& member : spec.members) projects.emplace(member.host, member.project);
   std::vector<Application> applications;
   for (const auto& [host, name] : projects) {
-    const ProjectView* project = world.Project(host, name);
-    if (project == nullptr && world.Host(host) != nullptr)
-      project = world.Host(host)->Project(name);
+    const ProjectView* project = world.KnownProject(host, name);
     if (project == nullptr) continue;
     for (const ServiceView& service : project->services) {
       Application found{host, name, service.name,

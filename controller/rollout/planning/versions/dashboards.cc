@@ -27,15 +27,6 @@ struct RunningDashboards {
   bool is_ours = true;  // otherwise it is not known which cluster it calls
 };
 
-// Null if the service has no container, or its host has not reported it.
-const ServiceView* ServiceWithContainer(const World& world, const auto& place) {
-  const ProjectView* project = world.Project(place.host, place.project);
-  if (const HostView* host = world.Host(place.host); project == nullptr && host != nullptr)
-    project = host->Project(place.project);
-  const ServiceView* service = project == nullptr ? nullptr : project->Service(place.service);
-  return service != nullptr && service->container ? service : nullptr;
-}
-
 // Nothing if the tag may stand for the version of the nodes, or is a vendor's.
 std::optional<Version> OtherVersionInTag(const std::string& image, const Version& nodes) {
   if (const auto exact = ParseVersionTag(image)) {
@@ -112,8 +103,8 @@ std::vector<RunningDashboards> DashboardsOf(const ClusterSpec& spec, const World
   std::set<std::string> places;
   for (const MemberSpec& node : spec.members) places.insert(Place(node));
   const auto add = [&](const MemberSpec& place, bool is_companion) {
-    const ServiceView* service = ServiceWithContainer(world, place);
-    if (service == nullptr ||
+    const ServiceView* service = world.KnownService(place);
+    if (service == nullptr || !service->container ||
         !(service->container->dashboards || IsDashboards(service->container->image)) ||
         !places.insert(Place(place)).second || (!is_companion && !IsUnlistedDashboards(*service)))
       return;
@@ -146,7 +137,8 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
   // Dashboards waits for the nodes.
   Time last_start{};
   for (const MemberSpec& node : spec.members) {
-    if (const ServiceView* service = ServiceWithContainer(world, node))
+    if (const ServiceView* service = world.KnownService(node);
+        service != nullptr && service->container)
       last_start = std::max(last_start, service->container->started_at);
   }
   std::vector<DashboardsFault> faults;
@@ -192,8 +184,7 @@ DashboardsOwner OwnerOf(const ClusterSpec& spec, const World& world, const std::
   HostView unreported;
   unreported.name = host;
   const HostView& on = world.Host(host) == nullptr ? unreported : *world.Host(host);
-  const ProjectView* in = world.Project(host, project);
-  if (in == nullptr) in = on.Project(project);
+  const ProjectView* in = world.KnownProject(host, project);
   return in == nullptr ? DashboardsOwner::kUnknown : OwnerOf(service, *in, on, spec.members);
 }
 

@@ -21,13 +21,6 @@ int CompareFileVersion(const ServiceView& service) {
   return named->version < runs->version ? -1 : 1;
 }
 
-const ServiceView* ReportedServiceOf(const MemberSpec& node, const World& world) {
-  const HostView* host = world.Host(node.host);
-  const ProjectView* project = world.Project(node.host, node.project);
-  if (project == nullptr && host != nullptr) project = host->Project(node.project);
-  return project == nullptr ? nullptr : project->Service(node.service);
-}
-
 }  // namespace
 
 bool FileNamesOlderVersion(const ServiceView& service) {
@@ -39,7 +32,7 @@ std::vector<MemberSpec> FindFileDowngrades(const ClusterSpec& spec, const World&
   std::vector<MemberSpec> found;
   if (spec.service) return found;
   for (const MemberSpec& node : spec.members) {
-    const ServiceView* service = ReportedServiceOf(node, world);
+    const ServiceView* service = world.KnownService(node);
     if (service != nullptr && FileNamesOlderVersion(*service)) found.push_back(node);
   }
   return found;
@@ -49,7 +42,7 @@ std::vector<FileAhead> FindFilesAhead(const ClusterSpec& spec, const World& worl
   std::vector<FileAhead> found;
   if (spec.service) return found;
   for (const MemberSpec& node : spec.members) {
-    const ServiceView* service = ReportedServiceOf(node, world);
+    const ServiceView* service = world.KnownService(node);
     if (service == nullptr || !service->container || CompareFileVersion(*service) <= 0) continue;
     if (const auto named = ParseVersionTag(service->image))
       found.push_back({node, service->container->image, named->version.ToString()});

@@ -95,6 +95,14 @@ struct World {
                                            const std::string& project) const;
   [[nodiscard]] const ServiceView* Service(const std::string& host, const std::string& project,
                                            const std::string& service) const;
+  // As these two, or else as the host has last reported it.
+  [[nodiscard]] const ProjectView* KnownProject(const std::string& host,
+                                                const std::string& project) const;
+  template <typename Place>
+  [[nodiscard]] const ServiceView* KnownService(const Place& place) const {
+    const ProjectView* project = KnownProject(place.host, place.project);
+    return project == nullptr ? nullptr : project->Service(place.service);
+  }
 };
 
 }  // namespace drover::rollout
