@@ -3,17 +3,15 @@
 #include <vector>
 
 #include "common/base/printed_commands.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/versions/dashboards.h"
+#include "controller/rollout/planning/versions/releases.h"
 
 namespace drover::rollout {
 namespace {
 
 constexpr char kVersionPlace[] = "{version}";
-
-bool NamesDashboards(const std::string& image) {
-  return ParseImage(image).repository.find("dashboards") != std::string::npos;
-}
 
 std::string PairProblem(const std::string& where, const std::string& tag, const Version& to) {
   const std::optional<Version> version = ParseVersion(tag);
@@ -22,22 +20,12 @@ std::string PairProblem(const std::string& where, const std::string& tag, const 
   return where + " is at " + version->ToString() + ", which does not work with " + to.ToString();
 }
 
-bool IsCompanion(const ClusterSpec& spec, const std::string& host, const std::string& project,
-                 const std::string& service) {
-  for (const CompanionSpec& companion : spec.companions) {
-    if (companion.host == host && companion.project == project && companion.service == service) {
-      return true;
-    }
-  }
-  return false;
-}
-
 Finding RunP14(const CheckInput& in) {
   const std::optional<Version> to = ParseVersion(in.request.to_version);
   if (!to) return Block("the target is not a valid version", "specify a version such as 2.19.1");
-  std::vector<std::string> wrong, unnamed;
+  std::vector<std::string> wrong;
   for (const CompanionSpec& companion : in.spec.companions) {
-    if (!NamesDashboards(companion.image)) continue;
+    if (!ParseImage(companion.image).repository.contains("dashboards")) continue;
     if (in.request.from_files) continue;  // judged below, by its files
     if (companion.image.find(kVersionPlace) != std::string::npos) continue;
     // A vendor's tag is that of all his images: they were made for each other.
@@ -47,35 +35,26 @@ Finding RunP14(const CheckInput& in) {
     const std::string problem = PairProblem(where, tag, *to);
     if (!problem.empty()) wrong.push_back(problem);
   }
-  for (const auto& [place, project] : in.world.projects) {
-    for (const ServiceView& service : project.services) {
-      if (!NamesDashboards(service.image)) continue;
-      if (!in.request.from_files && IsCompanion(in.spec, place.first, place.second, service.name))
-        continue;
-      const std::string where = place.first + "/" + place.second + "/" + service.name;
-      const DashboardsOwner owner = OwnerOf(in.spec, in.world, place.first, place.second, service);
-      if (owner == DashboardsOwner::kOtherCluster ||
-          PairProblem(where, ParseImage(service.image).tag, *to).empty())
-        continue;
-      unnamed.push_back(owner == DashboardsOwner::kUnknown ? where + " (if it calls this cluster)"
-                                                           : where);
-    }
-  }
-  for (const auto& [one, is_affected] : FindIncompatibleDashboards(in.spec, in.world, *to)) {
-    if (in.world.Project(one.host, one.project) == nullptr &&
-        !IsCompanion(in.spec, one.host, one.project, one.service))
-      unnamed.push_back(one.host + "/" + one.project + "/" + one.service);
-  }
   if (!wrong.empty()) {
     return Block(Join(wrong), "write the image of the companion with {version} in its tag");
   }
-  if (!unnamed.empty()) {
-    return Warn(
-        "these Dashboards services are incompatible with " + to->ToString() + ": " + Join(unnamed),
-        in.request.from_files
-            ? "change its image in the Compose files too"
-            : "list it under companions in the cluster file, or upgrade it after the last node");
+  std::vector<Problem> left;
+  for (const IncompatibleDashboards& one : FindIncompatibleDashboards(in.spec, in.world, *to)) {
+    const auto& [host, project, service, image] = one.service;
+    const std::string where = host + "/" + project + "/" + service;
+    const bool follows_files = in.request.from_files && ParseVersionTag(image) &&
+                               (one.is_companion || in.world.Project(host, project) != nullptr);
+    if (follows_files ? WorksWith(ParseVersionTag(image)->version, *to)
+                      : one.is_companion && !in.request.from_files)
+      continue;
+    left.push_back({where + (one.is_ours ? "" : " (if it calls this cluster)") + " has " + one.runs,
+                    follows_files ? "change its image in the Compose files too"
+                    : IsOnLocalHost(in.spec) || in.request.from_files
+                        ? "after the upgrade, " + one.remedy
+                        : "list it under companions in the cluster file, or after the upgrade, " +
+                              one.remedy});
   }
+  if (!left.empty()) return WarnOf(left);
   std::vector<Problem> faults;
   for (const DashboardsFault& fault : FindDashboardsFaults(in.spec, in.world)) {
     if (fault.is_starting) continue;

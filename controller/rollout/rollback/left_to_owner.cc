@@ -48,13 +48,11 @@ LeftToOwner FindLeftToOwner(const Plan& plan, const World& world,
   const bool is_last_hop =
       request.final_version.empty() || request.final_version == request.to_version;
   if (!plan.undo && !(plan.ChangesVersion() && is_last_hop)) return left;
-  for (const auto& [one, is_affected] : FindIncompatibleDashboards(plan.spec, world, *target)) {
-    if (!stays(one)) continue;
-    (is_affected ? left.broken : left.others)
-        .push_back({one.service + " on " + one.host + " stays on Dashboards " +
-                        ParseImage(one.image).tag + ", which does not work with " + plan.Target(),
-                    (is_affected ? "set" : "if it calls this cluster, set") +
-                        (" its tag to " + plan.Target()) + ", and recreate it with Compose"});
+  for (const IncompatibleDashboards& one : FindIncompatibleDashboards(plan.spec, world, *target)) {
+    if (!stays(one.service)) continue;
+    (one.is_broken ? left.broken : left.others)
+        .push_back({one.service.service + " on " + one.service.host + " stays on " + one.runs,
+                    (one.is_ours ? "" : "if it calls this cluster, ") + one.remedy});
   }
   return left;
 }

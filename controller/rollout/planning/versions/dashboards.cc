@@ -20,9 +20,9 @@ namespace {
 // A node boots, Dashboards notices that, and its agent asks it again.
 constexpr Millis kRedAfterNodeStart = std::chrono::minutes(3);
 
-struct RunningDashboards {
+struct FoundDashboards {
   MemberSpec place;
-  const ServiceView* service = nullptr;  // it has a container
+  const ServiceView* service = nullptr;
   bool is_companion = false;
   bool is_ours = true;  // otherwise it is not known which cluster it calls
 };
@@ -46,24 +46,30 @@ bool IsOfficialDashboards(const std::string& image) {
   return ParseImage(image).repository.ends_with("opensearch-dashboards");
 }
 
-// Its image, with the version that it runs as the tag. Empty if that may be the version of `nodes`.
-std::string ImageOfOtherVersion(const RunningDashboards& dashboards, const Version& nodes) {
-  const ContainerView& container = *dashboards.service->container;
-  std::string image = container.image;
+// Its image, with its version as the tag. Empty if that version is unknown.
+std::string VersionedImage(const FoundDashboards& dashboards) {
+  const std::optional<ContainerView>& container = dashboards.service->container;
+  const std::string& image = container ? container->image : dashboards.service->image;
+  const bool has_true_tag =
+      dashboards.is_companion ? IsDashboards(image) : IsOfficialDashboards(image);
+  if (has_true_tag && ParseVersionTag(image)) return image;
   // A tag such as 2 or latest does not say which version it is.
-  if (const auto& run = container.dashboards;
-      run && !run->version.empty() && !ParseVersionTag(image))
-    image = WithTag(image, run->version);
-  const bool is_known = dashboards.is_companion ? IsDashboards(image) : IsOfficialDashboards(image);
-  return is_known && OtherVersionInTag(image, nodes) ? image : "";
+  if (container && container->dashboards && !container->dashboards->version.empty() &&
+      (has_true_tag || ParseImage(image).repository.ends_with("dashboards")))
+    return WithTag(image, container->dashboards->version);
+  return has_true_tag && ParseVersion(ParseImage(image).tag + ".0.0") ? image : "";
 }
 
-void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashboards& dashboards,
+std::string HowToRebuild(const std::string& version) {
+  return "set its Dockerfile, or its build arguments, to " + version;
+}
+
+void AddMismatch(const ClusterSpec& spec, const World& world, const FoundDashboards& dashboards,
                  std::vector<DashboardsMismatch>* found) {
   const auto& [service, view, is_companion, is_ours] = dashboards;
-  if (!is_ours) return;
+  if (!is_ours || !view->container) return;
   const Version nodes = *LowestVersion(world.cluster);
-  const std::string image = ImageOfOtherVersion(dashboards, nodes);
+  const std::string image = VersionedImage(dashboards);
   const std::optional<Version> runs = OtherVersionInTag(image, nodes);
   if (!runs) return;
   DashboardsMismatch& mismatch = found->emplace_back();
@@ -73,7 +79,10 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashb
   mismatch.command = printed::Upgrade(spec.name);
   const bool is_newer = *runs > nodes;
   const std::string target = is_newer ? ParseImage(image).tag : nodes.ToString();
-  if (!spec.external_files && (is_newer || is_companion)) {
+  if (view->built && !UpCommandOf(*view).empty()) {
+    mismatch.text += "; first " + HowToRebuild(nodes.ToString());
+    mismatch.command = UpCommandOf(*view, "--build ");
+  } else if (!spec.external_files && (is_newer || is_companion)) {
     mismatch.upgradable = !is_newer;
     mismatch.command += " --to " + target.substr(0, target.find('-'));
   } else {
@@ -90,23 +99,25 @@ void AddMismatch(const ClusterSpec& spec, const World& world, const RunningDashb
 }
 
 // One that keeps running without a port is another program with a similar name.
-bool IsUnlistedDashboards(const ServiceView& service) {
+bool RunsDashboards(const ServiceView& service, bool is_companion) {
+  if (!service.container) return IsOfficialDashboards(service.image);
   const ContainerView& container = *service.container;
-  return IsOfficialDashboards(container.image) || IsOfficialDashboards(service.image) ||
+  if (!container.dashboards && !IsDashboards(container.image)) return false;
+  return is_companion || service.built || IsOfficialDashboards(container.image) ||
+         IsOfficialDashboards(service.image) ||
          (container.dashboards && (container.dashboards->status_code != 0 ||
                                    container.state != "running" || container.restart_count > 0));
 }
 
 // The companions, and those on the nodes' hosts that belong to the cluster, or may.
-std::vector<RunningDashboards> DashboardsOf(const ClusterSpec& spec, const World& world) {
-  std::vector<RunningDashboards> found;
+std::vector<FoundDashboards> DashboardsOf(const ClusterSpec& spec, const World& world) {
+  std::vector<FoundDashboards> found;
   std::set<std::string> places;
   for (const MemberSpec& node : spec.members) places.insert(Place(node));
   const auto add = [&](const MemberSpec& place, bool is_companion) {
     const ServiceView* service = world.KnownService(place);
-    if (service == nullptr || !service->container ||
-        !(service->container->dashboards || IsDashboards(service->container->image)) ||
-        !places.insert(Place(place)).second || (!is_companion && !IsUnlistedDashboards(*service)))
+    if (service == nullptr || !RunsDashboards(*service, is_companion) ||
+        !places.insert(Place(place)).second)
       return;
     const DashboardsOwner owner = is_companion
                                       ? DashboardsOwner::kThisCluster
@@ -142,7 +153,8 @@ std::vector<DashboardsFault> FindDashboardsFaults(const ClusterSpec& spec, const
       last_start = std::max(last_start, service->container->started_at);
   }
   std::vector<DashboardsFault> faults;
-  for (const RunningDashboards& one : DashboardsOf(spec, world)) {
+  for (const FoundDashboards& one : DashboardsOf(spec, world)) {
+    if (!one.service->container) continue;
     const ContainerView& container = *one.service->container;
     const health::DashboardsRun run = container.dashboards.value_or(health::DashboardsRun());
     const health::NodeHealth health = health::JudgeDashboards(
@@ -197,13 +209,27 @@ std::vector<IncompatibleDashboards> FindIncompatibleDashboards(const ClusterSpec
                                                                const World& world,
                                                                const Version& nodes) {
   std::vector<IncompatibleDashboards> found;
-  for (const RunningDashboards& one : DashboardsOf(spec, world)) {
-    const std::string image = ImageOfOtherVersion(one, nodes);
+  for (const FoundDashboards& one : DashboardsOf(spec, world)) {
+    const std::string image = VersionedImage(one);
     const auto runs = OtherVersionInTag(image, nodes);
-    if (!runs || WorksWith(*runs, nodes)) continue;
-    const auto& run = one.service->container->dashboards;
-    found.push_back({{one.place.host, one.place.project, one.place.service, image},
-                     one.is_ours || (run && run->status_code && !run->IsReady())});
+    const ServiceView& service = *one.service;
+    // A vendor's other products have their own rules.
+    const bool is_unknown = image.empty() && !one.is_companion &&
+                            ParseImage(service.image).repository.ends_with("dashboards");
+    if (runs ? WorksWith(*runs, nodes) : !is_unknown) continue;
+    const auto run = service.container ? service.container->dashboards : std::nullopt;
+    const bool fails = run && run->status_code && !run->IsReady();
+    const std::string up = UpCommandOf(service, "--build "), version = nodes.ToString();
+    found.push_back(
+        {{one.place.host, one.place.project, one.place.service, service.image},
+         runs ? "Dashboards " + ParseImage(image).tag + ", which does not work with " + version
+              : "an unknown version of Dashboards, which may not work with " + version,
+         service.built
+             ? HowToRebuild(version) + ", and rebuild it" + (up.empty() ? "" : ": " + up)
+             : "give it the image of Dashboards " + version + ", and recreate it with Compose",
+         one.is_companion,
+         runs && service.container && (one.is_ours || fails),
+         one.is_ours});
   }
   return found;
 }
@@ -215,7 +241,7 @@ std::vector<DashboardsMismatch> FindDashboardsMismatches(const ClusterSpec& spec
       std::ranges::count(nodes, nodes.front().version, &NodeView::version) != std::ssize(nodes))
     return {};
   std::vector<DashboardsMismatch> found;
-  for (const RunningDashboards& one : DashboardsOf(spec, world))
+  for (const FoundDashboards& one : DashboardsOf(spec, world))
     AddMismatch(spec, world, one, &found);
   return found;
 }

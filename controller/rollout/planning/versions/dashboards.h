@@ -31,11 +31,15 @@ DashboardsOwner OwnerOf(const ClusterSpec& spec, const World& world, const std::
 bool WorksWith(const Version& dashboards, const Version& nodes);
 
 struct IncompatibleDashboards {
-  Application service;
-  bool is_affected = false;  // it calls this cluster, or does not serve; otherwise neither is known
+  Application service;  // with the image in its Compose file
+  std::string runs;     // "Dashboards 2.17.1, which does not work with 3.0.0"
+  std::string remedy;
+  bool is_companion = false;
+  bool is_broken = false;  // for certain, if it stays as it is
+  bool is_ours = false;    // otherwise it is not known which cluster it calls
 };
 
-// Of the same services, those whose containers would not work with nodes of that version.
+// Of the same services, those that would not work, or might not, with nodes of that version.
 std::vector<IncompatibleDashboards> FindIncompatibleDashboards(const ClusterSpec& spec,
                                                                const World& world,
                                                                const Version& nodes);

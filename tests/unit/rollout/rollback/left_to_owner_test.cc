@@ -53,5 +53,18 @@ TEST_F(LeftToOwnerTest, ADashboardsThatTheOwnerHasUpgradedIsAProblem) {
   EXPECT_THAT(ended.stack.problems.front().text, ::testing::HasSubstr("stays on Dashboards 3.8.0"));
 }
 
+TEST_F(LeftToOwnerTest, ABuiltDashboardsIsNamedWithItsRebuild) {
+  ServiceView& dashboards = Project().services.emplace_back();
+  dashboards.name = "dashboards";
+  dashboards.built = true;
+  dashboards.compose = {"docker", "compose"};
+  dashboards.image = dashboards.container.emplace().image = "shop-dashboards";
+  EXPECT_TRUE(RollBack("an unknown version of Dashboards").stack.problems.empty());
+  dashboards.container->dashboards = {.version = "3.8.0"};
+  const Rollout ended = RollBack("stays on Dashboards 3.8.0");
+  ASSERT_EQ(ended.stack.problems.size(), 1U);
+  EXPECT_THAT(ended.stack.problems.front().text, ::testing::HasSubstr("--build dashboards"));
+}
+
 }  // namespace
 }  // namespace drover::rollout
