@@ -201,6 +201,7 @@ rollout::ContainerView ToView(const pb::Container& container, Millis clock_offse
                           static_cast<int>(port.container_port()), port.ephemeral()});
   }
   view.host_network = container.host_network();
+  view.network_container = container.network_container();
   view.closed = container.closed();
   if (container.has_run()) view.run = ToNodeRun(container.run());
   if (container.has_dashboards()) view.dashboards = ToDashboardsRun(container.dashboards());

@@ -292,7 +292,8 @@ struct ContainerView {
   std::optional<health::NodeRun> run = std::nullopt;               // if it looks like a node
   std::string health_output = {};                                  // of a health check that fails
   std::optional<health::DashboardsRun> dashboards = std::nullopt;  // if it looks like Dashboards
-  bool closed = false;  // a rollback has started it so that clients cannot reach it
+  bool closed = false;                 // a rollback has started it so that clients cannot reach it
+  std::string network_container = {};  // the ID of the one whose network namespace it shares
 };
 
 // "HOST/PROJECT/SERVICE" → its container as last reported, or no value if it has none. A service is

@@ -29,6 +29,7 @@ drover_room(drover_planning
     checks/recreate.cc
     checks/removed_settings.cc
     checks/repository_state.cc
+    checks/shared_networks.cc
     checks/waivers.cc
     checks/write_blocks.cc
     planning/versions/applications.cc

@@ -78,6 +78,8 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   to->set_hostname(detail.hostname);
   to->set_closed(detail.closed_port != 0);
   to->set_host_network(detail.network_mode == "host");
+  if (const std::string prefix = "container:"; detail.network_mode.starts_with(prefix))
+    to->set_network_container(detail.network_mode.substr(prefix.size()));
   to->set_restart_policy(detail.restart_policy);
   for (const ContainerNetwork& network : detail.networks) {
     if (!network.address.empty()) to->add_addresses(network.address);

@@ -189,6 +189,9 @@ std::optional<Finding> BlockOfProtocol(const ClusterSpec& spec, const World& wor
 // P31 for the containers that a rollback recreates.
 CheckResult CheckRecreated(const Plan& plan, const World& world);
 
+// N1, if the plan recreates other services with its own.
+void AddSharedNetworks(const Plan& plan, const World& world, std::vector<CheckResult>* checks);
+
 // waivers.cc: what the operator's waivers make of a finding.
 CheckResult Judge(const Check& check, const Finding& finding, const PlanRequest& request);
 

@@ -415,6 +415,7 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   CompleteDrainPlan(world, &plan);
   AddSafeguards(world, &plan);
   AddUnattendedChecks(plan, world, &plan.checks);
+  if (!request.KeepsContainers()) AddSharedNetworks(plan, world, &plan.checks);
   Expect(world, history, &plan);
   Replace(AsPlanned(CheckWindows(request, spec, world, plan.ExpectedInWindow())), &plan.checks);
   return plan;

@@ -353,6 +353,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   results.push_back(CheckFilesAndSpace(plan, world));
   if (plan.Reverts() && plan.StopsAll()) results.push_back(CheckRevertLoss(plan, world));
   if (const auto left = CheckLeftToOwner(plan, world)) results.push_back(*left);
+  AddSharedNetworks(plan, world, &results);
   if (IsOwnFault(world.cluster_fault)) RefuseWithoutAccess(plan.spec, world, &results);
   return results;
 }

@@ -82,7 +82,7 @@ bool IsWorthANote(const v1::Event& event) {
   static const std::set<std::string> kKinds = {
       "agent.lost",      "controller.recovered", "member.unclean", "member.hook_skipped",
       "member.differs",  "rollout.waits",        "writes.copying", "rollback.opening",
-      "rollback.opened", "rollback.reverting"};
+      "rollback.opened", "rollback.reverting",   "member.followed"};
   return kKinds.contains(event.kind()) && EventField(event, "routine").empty();
 }
 

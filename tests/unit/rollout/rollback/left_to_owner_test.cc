@@ -66,5 +66,17 @@ TEST_F(LeftToOwnerTest, ABuiltDashboardsIsNamedWithItsRebuild) {
   EXPECT_THAT(ended.stack.problems.front().text, ::testing::HasSubstr("--build dashboards"));
 }
 
+TEST_F(LeftToOwnerTest, ThePlanNamesAServiceInTheNetworkOfANode) {
+  const std::string node = Project().services.front().container->id = "c0ffee";
+  ServiceView& shipper = Project().services.emplace_back();
+  shipper.name = "shipper";
+  shipper.container.emplace().state = "running";
+  EXPECT_EQ(FindCheck(testing::UndoOf(upgrade)->checks, "N1"), nullptr);
+  shipper.container->network_container = node;
+  const StatusOr<Plan> plan = testing::UndoOf(upgrade);
+  ASSERT_NE(FindCheck(plan->checks, "N1"), nullptr);
+  EXPECT_THAT(FindCheck(plan->checks, "N1")->evidence, ::testing::HasSubstr("recreates shipper"));
+}
+
 }  // namespace
 }  // namespace drover::rollout
