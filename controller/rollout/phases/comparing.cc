@@ -12,6 +12,7 @@
 #include "controller/rollout/phases/downtime.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/snapshots/write_hold.h"
 #include "controller/rollout/repair/restored_backup.h"
 #include "controller/rollout/writes/planned_copy.h"
 
@@ -168,8 +169,9 @@ std::string CompareSettings(Engine& e, const World& world) {
   std::vector<std::string> covered = e.r().lost_settings;
   for (const RecordedSetting& setting : e.r().cleanup.settings()) covered.push_back(setting.name);
   for (const std::string& name : covered) {
-    std::erase(changes.missing, SettingObject(name));
-    std::erase(changes.changed, SettingObject(name));
+    const std::string object = (IsWriteHoldSetting(name) ? "transient " : "") + SettingObject(name);
+    std::erase(changes.missing, object);
+    std::erase(changes.changed, object);
   }
   if (!changes.missing.empty()) parts.push_back("missing: " + Join(changes.missing, kMostObjects));
   if (!changes.changed.empty()) parts.push_back("changed: " + Join(changes.changed, kMostObjects));

@@ -11,12 +11,12 @@
 namespace drover::rollout {
 namespace {
 
-// Drover stores no secret, so such a setting is reported as missing.
-SettingTexts TransientSettingsToKeep(const ClusterObservation& cluster) {
+// Drover stores no secret; see P6. The cleanup has the write hold of a stored rollout.
+SettingTexts TransientSettingsToKeep(const Engine& e, const ClusterObservation& cluster) {
   SettingTexts settings = WithoutSecrets(cluster.transient_settings);
-  std::erase_if(settings, [](const auto& one) {
+  std::erase_if(settings, [&e](const auto& one) {
     return one.second == kOmittedSecret ||
-           (IsWriteHoldSetting(one.first) && one.second == WriteHoldValue(one.first));
+           (IsWriteHoldSetting(one.first) && e.r().cleanup.Find(one.first) != nullptr);
   });
   return settings;
 }
@@ -34,7 +34,7 @@ void BeginDowntime(Engine& e, const World& world) {
   };
   if (std::ranges::none_of(e.Batch(), stops)) return;
   const bool answers = world.cluster_error.empty();
-  if (answers) e.r().cleanup.RecordTransient(TransientSettingsToKeep(world.cluster));
+  if (answers) e.r().cleanup.RecordTransient(TransientSettingsToKeep(e, world.cluster));
   std::optional<Downtime>& downtime = e.r().summary.downtime;
   if (answers && !IsClosed(e.r())) {
     // A repair starts only the nodes that are down.

@@ -4,7 +4,6 @@
 #include <tuple>
 #include "common/base/secret_names.h"
 #include "controller/rollout/planning/plan.h"
-#include "controller/rollout/planning/snapshots/write_hold.h"
 
 namespace drover::rollout {
 namespace {
@@ -25,7 +24,6 @@ InventorySection ListSettings(const ClusterObservation& cluster) {
     section.objects[SettingObject(name)] = Checksum(value);
   }
   for (const auto& [name, value] : cluster.transient_settings) {
-    if (IsWriteHoldSetting(name) && value == WriteHoldValue(name)) continue;
     section.objects["transient " + SettingObject(name)] = Checksum(value);
   }
   return section;

@@ -39,6 +39,13 @@ TEST(TransientSettingsTest, AreSetAgainAfterAFullClusterRestart) {
   EXPECT_THAT(h.rollout().outcome, Contains("settings: as before"));
 }
 
+TEST(TransientSettingsTest, OneThatLooksLikeAWriteHoldIsTheOwners) {
+  Harness h = testing::FullStop();
+  const SettingTexts owners = h.transient = {{"action.auto_create_index", "false"}};
+  h.Run();
+  EXPECT_EQ(h.transient, owners);
+}
+
 TEST(TransientSettingsTest, AreSetAgainAfterAnAbort) {
   Harness h = StopWithTransient();
   h.Run([&h] { return h.most_down == h.members.size(); });
