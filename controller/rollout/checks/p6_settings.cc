@@ -83,9 +83,23 @@ std::vector<std::string> Calls(const std::vector<Leftover>& found) {
   return calls;
 }
 
+// Drover sets the others again.
+Finding JudgeTransientSecrets(const CheckInput& in) {
+  const ClusterObservation& cluster = in.world.cluster;
+  std::vector<std::string> names;
+  for (const auto& [name, value] : WithoutSecrets(cluster.transient_settings)) {
+    if (value == kOmittedSecret) names.push_back(name);
+  }
+  if (names.empty() || (in.request.strategy != Strategy::kFull && cluster.SoleManager() == nullptr))
+    return Pass("GET _cluster/settings: no setting would block a rollout");
+  return Block("the restart would lose the transient " + Join(names) +
+                   ", because Drover stores nothing that looks like a secret",
+               "make it persistent with PUT _cluster/settings, and remove the transient value");
+}
+
 Finding RunP6(const CheckInput& in) {
   const std::vector<Leftover> found = FindLeftovers(in.world.cluster);
-  if (found.empty()) return Pass("GET _cluster/settings: no setting would block a rollout");
+  if (found.empty()) return JudgeTransientSecrets(in);
   std::vector<std::string> shown;
   for (const Leftover& left : found) {
     shown.push_back(left.kind + " " + left.name + "=" + left.value);

@@ -77,5 +77,16 @@ TEST(P6Test, TheRemedyEndsWithCompleteCommandsThatNeedNoCompose) {
               ::testing::HasSubstr("docker exec -it os_1 curl -sS -u admin -X"));
 }
 
+TEST(P6Test, ATransientSecretBlocksAFullClusterRestart) {
+  World world = testing::HealthyWorld();
+  world.cluster.transient_settings["plugins.x.password"] = "hunter2";
+  PlanRequest request = testing::UpgradeRequest();
+  EXPECT_EQ(testing::RunOne("P6", world, testing::HealthySpec(), request).verdict, Verdict::kPass);
+  request.strategy = Strategy::kFull;
+  const CheckResult result = testing::RunOne("P6", world, testing::HealthySpec(), request);
+  testing::ExpectBlocks(result, "plugins.x.password");
+  EXPECT_FALSE((result.evidence + result.remedy).contains("hunter2"));
+}
+
 }  // namespace
 }  // namespace drover::rollout

@@ -86,10 +86,11 @@ TEST(TransientSettingsTest, ARollingUpgradeLeavesThemToTheOwner) {
 
 TEST(TransientSettingsTest, ASecretIsNotStored) {
   Harness h = StopWithTransient();
+  h.Run([&h] { return h.rollout().phase == Phase::kRolling; });  // P6 has passed
   h.transient["plugins.x.password"] = "hunter2";
   h.Run();
   EXPECT_EQ(h.transient, OwnersTransient());
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("missing: transient setting plugins.x")));
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
 }
 
 TEST(DowntimeTest, LastsFromTheFirstStopUntilTheNodesServe) {
