@@ -155,9 +155,8 @@ std::string Routine(Engine& e, std::string line) {
   return line;
 }
 
-std::string CompareSettings(Engine& e, const World& world) {
-  SectionChanges changes = CompareSection(kSettingSection, ExpectedInventory(e.r()),
-                                          TakeInventory(e.plan().spec, world));
+std::string CompareSettings(Engine& e, const World& world, const Inventory& now) {
+  SectionChanges changes = CompareSection(kSettingSection, ExpectedInventory(e.r()), now);
   std::vector<std::string> parts;
   if (std::string removed = DescribeSettings(e); !removed.empty()) parts.push_back(removed);
   if (const std::string foreign = ForeignSettings(e, world.cluster); !foreign.empty()) {
@@ -181,10 +180,9 @@ std::string CompareSettings(Engine& e, const World& world) {
   return "settings: " + Joined(parts, "; ");
 }
 
-std::vector<std::string> CompareContents(Engine& e, const World& world) {
+std::vector<std::string> CompareContents(Engine& e, const World& world, const Inventory& now) {
   if (e.plan().OfService()) return {};
   const Inventory before = ExpectedInventory(e.r());
-  const Inventory now = TakeInventory(e.plan().spec, world);
   std::vector<std::string> missing, changed, same, lines;
   std::map<std::string, std::vector<std::string>> unread;  // sections, by the reason
   for (const auto& [name, section] : now.sections) {
@@ -302,8 +300,7 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   return lines;
 }
 
-void ReportRefusedWrites(Engine& e, const World& world) {
-  const Inventory now = TakeInventory(e.plan().spec, world);
+void ReportRefusedWrites(Engine& e, const World& world, const Inventory& now) {
   // A rollback may have found the cluster down.
   Inventory before = e.r().inventory ? *e.r().inventory : Inventory();
   if (!before.sections[kWriteSection].error.empty()) before = ExpectedInventory(e.r());

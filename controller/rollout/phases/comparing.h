@@ -21,14 +21,14 @@ Inventory ExpectedInventory(const Rollout& rollout);
 // Returns `line`, which a short outcome then leaves out: it only confirms what the plan said.
 std::string Routine(Engine& e, std::string line);
 
-// Lines for the outcome. `world` was observed with the inventory.
-std::string CompareSettings(Engine& e, const World& world);
-std::vector<std::string> CompareContents(Engine& e, const World& world);
+// Lines for the outcome. `now` is the inventory of `world`.
+std::string CompareSettings(Engine& e, const World& world, const Inventory& now);
+std::vector<std::string> CompareContents(Engine& e, const World& world, const Inventory& now);
 std::vector<std::string> CompareDocuments(Engine& e, const World& world);
 // Adds a problem if clients have deleted all user indexes. To delete some of them is routine.
 void ReportEmptiedCluster(Engine& e, const World& world);
 // A problem for each alias or data stream that no longer takes writes.
-void ReportRefusedWrites(Engine& e, const World& world);
+void ReportRefusedWrites(Engine& e, const World& world, const Inventory& now);
 
 // True while a rollback has repositories to register or indexes to close.
 bool RestoresMetadata(Engine& e);

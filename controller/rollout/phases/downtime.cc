@@ -7,6 +7,7 @@
 #include "controller/rollout/planning/versions/old_indexes.h"
 #include "controller/rollout/rollback/lost_writes.h"
 #include "controller/rollout/writes/closed_start.h"
+#include "controller/rollout/writes/planned_copy.h"
 
 namespace drover::rollout {
 namespace {
@@ -55,17 +56,12 @@ void NoteWrittenIndexes(Engine& e, const World& world) {
   std::vector<std::string>& written = e.r().summary.written_indexes;
   for (const auto& [name, index] : world.contents.marks.indexes) {
     const std::string target = DataStreamOrIndex(name);
-    if (!IsUserIndex(name) || IsHousekeepingIndex(name) || std::ranges::count(written, target) > 0)
-      continue;
-    for (size_t shard = 0; shard < index.shards.size(); ++shard) {
-      const ShardMark earlier = before.Of(name, shard);
-      // A shard that was not started has no mark.
-      if (earlier.history.empty() && earlier.operations == 0 && before.indexes.contains(name))
-        continue;
-      if (index.shards[shard].operations <= earlier.operations) continue;
+    // Without a mark of a shard, all its operations would count.
+    const bool is_marked = !before.indexes.contains(name) ||
+                           std::ranges::count(before.indexes.at(name).shards, ShardMark()) == 0;
+    if (is_marked && IsUserIndex(name) && !IsHousekeepingIndex(name) &&
+        !std::ranges::contains(written, target) && OperationsOn(name, index, before) > 0)
       written.push_back(target);
-      break;
-    }
   }
 }
 

@@ -287,8 +287,9 @@ bool FailsForUnmetGoals(Engine& e, const UnmetGoals& unmet) {
 }
 
 void ReportComparison(Engine& e, const World& world) {
-  e.r().outcome.push_back(CompareSettings(e, world));
-  for (std::string& line : CompareContents(e, world)) e.r().outcome.push_back(std::move(line));
+  const Inventory now = TakeInventory(e.plan().spec, world);
+  e.r().outcome.push_back(CompareSettings(e, world, now));
+  e.r().outcome.append_range(CompareContents(e, world, now));
   AddRedIndexes(e, world.cluster);
   const GateVerdict recovered =
       HasRecovered(world.cluster, e.plan().homeless, Missing(e, world.cluster));
@@ -313,7 +314,7 @@ void ReportComparison(Engine& e, const World& world) {
   ReportStack(e, world);
   ReportLeftToOwner(e, world);
   ReportEmptiedCluster(e, world);
-  ReportRefusedWrites(e, world);
+  ReportRefusedWrites(e, world, now);
   // A rollback has replaced the data that the inventory has marked.
   if (!e.plan().undo) NoteWrittenIndexes(e, world);
   ReportHealth(e, world);

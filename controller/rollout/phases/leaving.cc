@@ -125,10 +125,11 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
     lines.push_back("companions that were not upgraded to " + e.plan().Target() + ": " + left);
   }
   const bool compares = e.r().after_restore != Phase::kPaused && !e.plan().OfService();
-  lines.push_back(compares && world.cluster_error.empty() ? CompareSettings(e, world)
+  const Inventory now = TakeInventory(e.plan().spec, world);
+  lines.push_back(compares && world.cluster_error.empty() ? CompareSettings(e, world, now)
                                                           : Routine(e, "settings: restored"));
   if (compares) {
-    for (std::string& line : CompareContents(e, world)) lines.push_back(std::move(line));
+    lines.append_range(CompareContents(e, world, now));
   }
   if (compares && world.cluster.health.status == "red") {
     lines.emplace_back(
