@@ -266,7 +266,6 @@ void Resume(Engine& e) {
   e.r().reason.clear();
   e.r().outcome.clear();
   e.r().summary = {};
-  e.r().finishing.repository_looked = false;  // what it said is gone with the outcome
   if (e.r().resume_phase == Phase::kRolling && ResumeReturn(e) == Flow::kProceed) PrepareResume(e);
   ForgetTrials(e);
   e.r().stack = {};

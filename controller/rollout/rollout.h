@@ -206,7 +206,6 @@ struct RefillState {
 };
 
 struct FinishingState {
-  bool repository_looked = false;  // after a restart, every node has verified the repository
   bool metadata_restored = false;  // the RestoreMetadata of a rollback has ended
 };
 

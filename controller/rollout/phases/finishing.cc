@@ -77,29 +77,23 @@ void AddMissing(Engine& e, const World& world) {
 
 // The files that a restart brings in may be what the repository has waited for.
 bool OwesRepositoryLook(const Engine& e) {
-  const bool restart =
-      !e.plan().ChangesVersion() && !e.plan().request.repair && !e.plan().request.backup_only;
-  return restart && !e.r().finishing.repository_looked &&
+  return !e.plan().ChangesVersion() && !e.plan().request.repair && !e.plan().request.backup_only &&
          !e.plan().spec.snapshot.repository.empty();
 }
 
-// Whatever it is, the restart is done.
-void NoteRepository(Engine& e, const World& world) {
+void ReportRepository(Engine& e, const World& world) {
   if (!OwesRepositoryLook(e) || world.repository.name.empty()) return;
-  e.r().finishing.repository_looked = true;
   const ClusterSpec& spec = e.plan().spec;
   const std::vector<Match> matches = MatchMembers(spec, world);
   const Finding found = JudgeRepository({e.plan().request, spec, world, matches}).finding;
-  std::string text = "repository " + spec.snapshot.repository + ": ";
-  if (found.verdict == Verdict::kBlock) {
-    text += "not usable yet: " + found.evidence + "; " + found.remedy;
-  } else {
-    const size_t verified = world.repository.verified_node_ids.size();
-    const size_t missing = NotVerifiedBy(world.cluster.nodes, world.repository).size();
-    text += "verified by " + std::to_string(verified) + " of " +
-            std::to_string(verified + missing) + " nodes";
-  }
-  e.r().outcome.push_back(std::move(text));
+  const std::string name = "repository " + spec.snapshot.repository;
+  if (found.verdict == Verdict::kBlock)
+    return e.r().stack.problems.push_back(
+        {name + " is not usable: " + found.evidence + "; " + found.remedy});
+  const size_t verified = world.repository.verified_node_ids.size();
+  const size_t missing = NotVerifiedBy(world.cluster.nodes, world.repository).size();
+  e.r().outcome.push_back(name + ": verified by " + std::to_string(verified) + " of " +
+                          std::to_string(verified + missing) + " nodes");
 }
 
 // Those that the plan promised.
@@ -209,8 +203,7 @@ void AddRestoredState(Engine& e, const ClusterObservation& cluster) {
 
 // `versions` is what is not as it should be.
 void SayOutcome(Engine& e, const World& world, const std::string& versions) {
-  // What the repository's look has said, which is not repeated.
-  const std::vector<std::string> repository = std::exchange(e.r().outcome, {});
+  const std::vector<std::string> earlier = std::exchange(e.r().outcome, {});
   const bool is_mixed = std::ranges::any_of(world.cluster.nodes, [&e](const NodeView& node) {
     return e.plan().ChangesVersion() && node.version != e.plan().Target();
   });
@@ -232,7 +225,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   AddFileDowngrades(e, world);
   e.steps().report(e, world);
   AddRestoredState(e, world.cluster);
-  e.r().outcome.insert(e.r().outcome.end(), repository.begin(), repository.end());
+  e.r().outcome.append_range(earlier);
 }
 
 std::string HowToInstall(const Engine& e, int i) {
@@ -312,6 +305,7 @@ void ReportComparison(Engine& e, const World& world) {
     e.r().outcome.push_back(Routine(e, "backup: " + DescribeBackup(e.plan())));
   }
   ReportStack(e, world);
+  ReportRepository(e, world);
   ReportLeftToOwner(e, world);
   ReportEmptiedCluster(e, world);
   ReportRefusedWrites(e, world, now);
@@ -355,7 +349,6 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   NoteMembership(e, seen.world);
   const UnmetGoals unmet = FindUnmetGoals(e, seen.world);
   if (AwaitInspection(e, unmet) == Flow::kWait) return;
-  NoteRepository(e, seen.world);
   if (AwaitHealthyEnd(e) == Flow::kWait) return;
   NoteOperations(e, seen.world);
   NoteWayBack(e, seen.world);

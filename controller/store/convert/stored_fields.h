@@ -179,7 +179,7 @@ DROVER_STORED(rollout::SetTimer, at)
 DROVER_STORED(rollout::Outstanding, id, action, member)
 DROVER_STORED(rollout::Record, kind, member, host, text, fields)
 DROVER_STORED(rollout::RollingState, flushed, rerouted, observed_at, window_opens)
-DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
+DROVER_STORED(rollout::FinishingState, metadata_restored)
 DROVER_STORED(rollout::RestoringState, looked, restore_since, pause_by)
 DROVER_STORED(rollout::BackupSet, name, paths, taken_at, operations)
 DROVER_STORED(rollout::OfflineBackupState, copies_taken_at, copies_outdated, operations_provisional,

@@ -272,7 +272,9 @@ class RepositoryLookTest : public ::testing::Test {
     EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
     EXPECT_EQ(looks_, 1);
     outcome_ = h.rollout().outcome;
+    problems_ = h.rollout().stack.problems;
   }
+  std::vector<StackProblem> problems_;
   int looks_ = 0;
   std::vector<std::string> outcome_;
 };
@@ -282,12 +284,13 @@ TEST_F(RepositoryLookTest, ARestartHasTheRepositoryVerified) {
   EXPECT_THAT(outcome_, Contains("repository backups: verified by 3 of 3 nodes"));
 }
 
-TEST_F(RepositoryLookTest, WhatIsMissingIsSaidAndTheRestartIsDone) {
+TEST_F(RepositoryLookTest, AnUnusableRepositoryIsAProblem) {
   RepositoryView repository = HealthyWorld().repository;
   repository.verify_error = "store location [/snap] is not accessible on the node [os-2]";
   Restarted(repository);
-  EXPECT_THAT(outcome_, Contains(AllOf(HasSubstr("repository backups: not usable yet"),
-                                       HasSubstr("[os-2]"), HasSubstr("drover snapshot verify"))));
+  ASSERT_EQ(problems_.size(), 1U);
+  EXPECT_THAT(problems_[0].text, AllOf(HasSubstr("repository backups is not usable"),
+                                       HasSubstr("[os-2]"), HasSubstr("drover snapshot verify")));
 }
 
 TEST(BackupTest, ASnapshotWithoutAnIndexIsNoBackup) {
