@@ -34,6 +34,7 @@ bool MatchesItsFiles(const Match& match, const PlanRequest& request) {
   const ServiceView& service = *match.service;
   if (!service.image_variable.empty()) return false;
   const bool compared = service.comparison && service.comparison->gaps.empty();
+  if (service.comparison && !service.comparison->edited_files.empty()) return false;
   return (compared || request.Waives("P31")) && !ImageDiffers(service) &&
          std::ranges::none_of(service.differences, NeedsNewContainer);
 }

@@ -129,6 +129,13 @@ TEST_F(FromFiles, ChangedSettingsRestartOnlyTheirNodes) {
   EXPECT_EQ(plan.members.front().name, "os-2");
 }
 
+TEST_F(FromFiles, AnEditedMountedFileRestartsItsNode) {
+  Service("h2").comparison->edited_files = {"/srv/search/opensearch.yml"};
+  const Plan plan = Planned();
+  ASSERT_EQ(plan.members.size(), 1U);
+  EXPECT_EQ(plan.members.front().name, "os-2");
+}
+
 TEST_F(FromFiles, ANewDigestRestartsTheNodesThatLackIt) {
   Deliver(std::string(kOld) + "@sha256:abc", kOld);
   Service("h3").container->image = Service("h3").image;
