@@ -298,10 +298,20 @@ StatusOr<IsmAssignments> RemoveDueDeletions(RestClient& client,
   for (const std::string& index : spared) managed.erase(index);
   DROVER_ASSIGN_OR_RETURN(IsmAssignments due,
                           FindDueDeletions(client, managed, /*keeps_states=*/true));
+  json unmanaged;
+  for (const char* name : kAutoManageSettings) unmanaged[name] = false;
   for (const IsmBatch& batch : MakeIsmBatches(due)) {
+    // `remove` sets only one of them, so a template would take the index again.
+    const Status is_kept_free =
+        AskJson(client, {.method = "PUT",
+                         .path = "/" + IsmTargets(batch.indices) + "/_settings",
+                         .body = Dump(unmanaged),
+                         .timeout = kIsmTimeout})
+            .status();
     DROVER_RETURN_IF_ERROR(Annotate(
         SendIsmRequest(client, IsmRequest("remove", batch), batch.indices.size()),
         "send as an administrator: POST _plugins/_ism/remove/" + IsmTargets(batch.indices)));
+    DROVER_RETURN_IF_ERROR(is_kept_free);
   }
   return due;
 }

@@ -62,6 +62,12 @@ class IsmNode {
       return {hides_policies ? 403U : 200U, json{{"policies", policies}}.dump()};
     if (line == "GET /_cluster/state/metadata") return {200, Metadata().dump()};
     if (line == "GET /_cat/indices") return {200, Sizes().dump()};
+    if (seen.method == "PUT" && line.ends_with("/_settings")) {
+      for (const std::string& name : Split(line.substr(5, line.rfind('/') - 5)))
+        indices.at(name).auto_manage =
+            body.value(kAutoManageSettings[0], true) || body.value(kAutoManageSettings[1], true);
+      return {200, "{}"};
+    }
     const std::string prefix = "POST /_plugins/_ism/";
     if (!line.starts_with(prefix)) return {400, R"({"error":"no handler found"})"};
     if (denied) return {403, R"({"error":{"type":"security_exception","reason":"no"}})"};
@@ -307,6 +313,7 @@ TEST_F(IsmTest, AnIndexThatAVolumeBackupBringsBackLosesItsDuePolicy) {
   EXPECT_THAT(RestoreMetadata(cluster, {}, "", "", {"app-present"}).value(),
               ElementsAre(HasSubstr("would delete app-back at once")));
   EXPECT_EQ(JobOf("app-back"), "/");
+  EXPECT_FALSE(node.indices["app-back"].auto_manage);
   EXPECT_EQ(JobOf("app-present"), "expire/cold");
 }
 
