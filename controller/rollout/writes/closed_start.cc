@@ -16,6 +16,12 @@
 namespace drover::rollout {
 namespace {
 
+// The restore of the snapshot, or the removal of ISM policies that would delete their indexes
+// again.
+bool NeedsWorkBeforeOpening(const Undo& undo) {
+  return undo.tier == 3 || !undo.present_indexes.empty();
+}
+
 // Null if its host has not said.
 const std::optional<ContainerView>* SeenContainer(const PlannedMember& node, const World& world) {
   const ServiceView* service = InspectedService(node, world);
@@ -164,7 +170,8 @@ Flow AwaitAllAgents(Engine& e) {
 }
 
 bool PlansClosedStart(const Plan& plan) {
-  return plan.undo && !plan.Reverts() && (plan.undo->tier == 3 || plan.undo->CopiesWrites()) &&
+  return plan.undo && !plan.Reverts() &&
+         (NeedsWorkBeforeOpening(*plan.undo) || plan.undo->CopiesWrites()) &&
          !plan.request.Waives(kClosedStartCheck);
 }
 
@@ -229,7 +236,7 @@ void DecideClosing(Engine& e, const World& world, bool replaces) {
   if (!replaces) return;
   const bool copies =
       undo.CopiesWrites() || (undo.KeepsWrites() && MayHaveWrites(e.plan(), e.r().members, world));
-  if (copies || undo.tier == 3) e.r().writes.CloseNodes(copies);
+  if (copies || NeedsWorkBeforeOpening(undo)) e.r().writes.CloseNodes(copies);
 }
 
 void PrepareCopy(Engine& e) {
