@@ -109,6 +109,19 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
   const std::shared_lock starting(closings_);
   Closing closing;
   if (verb.closed()) {
+    std::optional<ContainerDetail> example = before;
+    // Only a container shows the files that the node will read.
+    if (!example) {
+      DROVER_RETURN_IF_ERROR(parts_.guarded->GuardedUp(
+          prepared.place, prepared.files,
+          {.service = verb.service(), .pull = rules.pulls, .no_start = true}, rules,
+          OptionsOf(job)));
+      DROVER_ASSIGN_OR_RETURN(const std::set<std::string> ids,
+                              ContainerIds(parts_.engine, job.order.project(), verb.service()));
+      for (const std::string& id : ids) {
+        DROVER_ASSIGN_OR_RETURN(example, parts_.engine->InspectContainer(id));
+      }
+    }
     DROVER_ASSIGN_OR_RETURN(
         ResolvedConfig config,
         parts_.catalog->ResolveAfresh(prepared.place, prepared.files, OptionsOf(job)));
@@ -117,7 +130,7 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
                                                 verb.service(),
                                                 image,
                                                 directory,
-                                                before,
+                                                example,
                                                 config.services[verb.service()].environment,
                                                 {verb.bootstrap().begin(), verb.bootstrap().end()},
                                                 verb.without_jobs()}));
