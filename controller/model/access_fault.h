@@ -19,7 +19,8 @@ enum class AccessFault : uint8_t {
   kNoTunnel,           // refused by the host's policy, or by a missing route
   kNoManager,          // 503, because no cluster manager is elected
   kOverloaded,         // 429 from a circuit breaker
-  kPermission,         // 403
+  kBlock,              // 403 from a cluster block or an index block
+  kPermission,         // any other 403
   kLogin,              // 401
   kLocalFile,          // the controller cannot read a certificate, key or password
 };

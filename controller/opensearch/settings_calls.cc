@@ -109,7 +109,7 @@ StatusOr<std::vector<std::string>> RestoreTransientSettings(
     RestClient& client, const std::map<std::string, std::string>& settings) {
   auto refusals = PutAcceptedSettings(client, "transient", settings);
   // The owner has made the cluster read-only.
-  if (Message(refusals.status()).contains("cluster_block_exception"))
+  if (rollout::FaultOf(refusals.status()) == rollout::AccessFault::kBlock)
     refusals = std::vector<RejectedSettings>{
         {settings | std::views::keys | std::ranges::to<std::vector>(), Message(refusals.status())}};
   DROVER_RETURN_IF_ERROR(refusals.status());

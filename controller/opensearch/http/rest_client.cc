@@ -374,9 +374,13 @@ RestClient::Judgement RestClient::JudgeAnswer(const RestRequest& request, size_t
         rollout::IsClosedEndpoint(url) && reason.starts_with("security_exception");
     if (is_mixed) return {Verdict::kAskNext, Unavailable(url + ": " + reason), reason};
     return {Verdict::kGiveUp,
-            PermissionDenied(url + " does not allow " + Name(request) +
-                             (user.empty() ? "" : " to user " + user) + " (403): " + reason + "; " +
-                             RemedyOfRefusal(reason, user))};
+            rollout::WithFault(
+                PermissionDenied(url + " does not allow " + Name(request) +
+                                 (user.empty() ? "" : " to user " + user) + " (403): " + reason +
+                                 "; " + RemedyOfRefusal(reason, user)),
+                At(ParseJson(answer.body), {"error", "type"}) == "cluster_block_exception"
+                    ? rollout::AccessFault::kBlock
+                    : rollout::AccessFault::kPermission)};
   }
   if (answer.status >= 300 && answer.status < 400) {
     return {Verdict::kGiveUp,
