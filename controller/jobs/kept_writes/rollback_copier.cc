@@ -162,7 +162,8 @@ class RollbackCopier::Session {
       ended.may_pass =
           status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kNotFound ||
           status.code() == StatusCode::kDeadlineExceeded || status.code() == StatusCode::kAborted;
-      ended.is_down = ended.may_pass && live && !live->Call({.path = "/"}).ok();
+      ended.is_down = order->stage == rollout::CopyStage::kClosed && !is_canceled_ &&
+                      ended.may_pass && live && !live->Call({.path = "/"}).ok();
       if (order->stage != rollout::CopyStage::kPrepare && !is_canceled_)
         order->report(std::move(ended));
       if (is_last) retained_.reset();

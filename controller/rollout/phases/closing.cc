@@ -67,8 +67,7 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
 
 std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
   const std::string who = planned.name + " on " + planned.host;
-  const std::string image =
-      m.NewImageRan() && !HasNewerData(m) ? planned.to_image : planned.from_image;
+  const std::string image = NeedsTargetImage(m) ? planned.to_image : planned.from_image;
   const std::string up = "run with the directory and variables of project " + planned.project +
                          ": docker compose up -d --no-deps " + planned.service;
   if (m.node.volume_changed() && m.aside.empty()) {

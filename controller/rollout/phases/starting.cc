@@ -69,7 +69,7 @@ void OrderFile(Engine& e, int i) {
     return;
   }
   const SetImage set =
-      m.NewImageRan() && !HasNewerData(m)
+      NeedsTargetImage(m)
           ? SetImage{planned.service, planned.to_image, planned.from_image, planned.along}
           : SetImage{planned.service, planned.from_image, planned.to_image, {}, true};
   e.Order(i, "settle-file", set, kStartLimit);

@@ -12,6 +12,10 @@ inline bool HasNewerData(const MemberState& node) {
   return node.failure && node.failure->newer_data;
 }
 
+inline bool NeedsTargetImage(const MemberState& node) {
+  return node.NewImageRan() && !HasNewerData(node);
+}
+
 // Fails if a node has such data, and names the ways out.
 Status CheckRestoredData(const Rollout& rollout);
 
