@@ -219,7 +219,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
       rollout::MakeUndoPlan(PlanId(NewId()), request, undone, spec, world, history, newest));
   plan.created_by = by;
   if (plan.undo->CopiesWrites() && copier_ != nullptr)
-    plan.checks.push_back(rollout::CheckCopy(plan, copier_->Preview(plan, world), world));
+    plan.checks.push_back(rollout::CheckCopy(plan, copier_->Preview(plan, world), world,
+                                             newest.empty() ? undone : newest.front()));
   if (wanted.unattended)
     plan.checks.insert(plan.checks.begin(), rollout::CheckNothingIsLost(plan, *plan.undo, world));
   rollout::AddUnattendedChecks(plan, world, &plan.checks);

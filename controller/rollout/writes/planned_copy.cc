@@ -9,6 +9,7 @@
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/rollback/lost_writes.h"
+#include "controller/rollout/rollback/newer_data.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/writes/automatic_revert.h"
@@ -141,7 +142,8 @@ Loss LossBetweenAttempts(const RolloutId& rollback) {
   return {"", std::string(kBetweenAttempts) + " is only in the leftover " + RetainedName(rollback)};
 }
 
-CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world) {
+CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world,
+                      const Rollout& last) {
   const char* title = "Writes since the backup";
   const Undo& undo = *plan.undo;
   const bool needs_all = undo.goal == WritesGoal::kKeepAll;
@@ -164,8 +166,13 @@ CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World&
   }
   if (!needs_all)
     return JudgeWrites(title, Warn(evidence, "the rollback goes on; the retained data keeps them"));
-  Finding finding = Block(evidence, "fix that; or to go back without them: " +
-                                        printed::AcceptingLoss(CommandToRepeat(plan)));
+  const bool can_resume = undo.attempt_has_served && last.plan->undo &&
+                          last.phase == Phase::kPaused && CheckRestoredData(last).ok();
+  Finding finding = Block(
+      evidence,
+      (can_resume ? "to keep them, finish the paused rollback: " + printed::Resume(last.id.str())
+                  : "fix that") +
+          "; or to go back without them: " + printed::AcceptingLoss(CommandToRepeat(plan)));
   finding.needs_admin_certificate = preview.needs_admin_certificate;
   return JudgeWrites(title, finding);
 }

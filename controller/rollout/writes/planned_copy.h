@@ -42,8 +42,9 @@ Millis ExpectedCopyTime(const Plan& plan, const World& world);
 // With its tier and its waivers.
 std::string CommandToRepeat(const Plan& rollback);
 Loss LossBetweenAttempts(const RolloutId& rollback);
-// B12.
-CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world);
+// B12. `last` is the cluster's newest rollout.
+CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World& world,
+                      const Rollout& last);
 CheckResult CheckRevertLoss(const Plan& plan, const World& world);
 
 // "Kept every write since the backup: …"
