@@ -66,7 +66,8 @@ std::vector<IndexNames> InBatches(const IndexNames& indexes) {
 }  // namespace
 
 StatusOr<std::vector<std::string>> KeepSnapshotsRestorable(
-    RestClient& client, const std::map<std::string, uint64_t>& used) {
+    RestClient& client, const std::map<std::string, uint64_t>& used,
+    std::vector<std::string>* read_only) {
   DROVER_ASSIGN_OR_RETURN(
       const nlohmann::json state,
       AskJson(client, {.path = "/_cluster/state/metadata?filter_path=metadata.indices.*.settings_"
@@ -82,9 +83,14 @@ StatusOr<std::vector<std::string>> KeepSnapshotsRestorable(
       continue;
     const nlohmann::json &blocks = At(index, {"settings", "index", "blocks"}),
                          &block = At(blocks, {"metadata"});
-    if (At(index, {"state"}) != "close" && !Truth(block) && !Truth(At(blocks, {"read_only"})) &&
-        !Truth(At(blocks, {"read_only_allow_delete"})))
-      mergeable.push_back(name);
+    // No snapshot takes a closed one.
+    if (At(index, {"state"}) != "close" && !Truth(block)) {
+      const bool is_read_only =
+          Truth(At(blocks, {"read_only"})) || Truth(At(blocks, {"read_only_allow_delete"}));
+      if (is_read_only && read_only == nullptr) refused.insert(name);
+      if (is_read_only && read_only != nullptr) read_only->push_back(name);
+      if (!is_read_only) mergeable.push_back(name);
+    }
     // An attempt that has broken off leaves that value, which the first request does not change.
     const uint64_t version = Unsigned(At(index, {"settings_version"}));
     if (version > highest && block != "false") continue;

@@ -20,9 +20,10 @@ inline constexpr char kMayNotBeRestorable[] =
 
 // Gives each of these indexes that exists a settings version above the `used` one, and the settings
 // that it had. Its shards get a state that no snapshot has. Returns those for which the cluster has
-// refused that.
+// refused that. Read-only ones, whose shards take no change, are among them or else in `read_only`.
 StatusOr<std::vector<std::string>> KeepSnapshotsRestorable(
-    RestClient& client, const std::map<std::string, uint64_t>& used);
+    RestClient& client, const std::map<std::string, uint64_t>& used,
+    std::vector<std::string>* read_only = nullptr);
 
 }  // namespace drover::opensearch
 

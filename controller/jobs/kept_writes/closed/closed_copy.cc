@@ -85,7 +85,7 @@ class ClosedCopier {
     DROVER_RETURN_IF_ERROR(ForEach(prepared_, &ClosedCopier::MatchAliasesOf));
     DROVER_RETURN_IF_ERROR(
         MatchClusterObjects(live_, retained_->metadata, ObjectChanges::kAll, &results_));
-    return PassSettingsVersions(live_, *retained_, present_, &results_);
+    return PassSettingsVersions(live_, *retained_, present_, &results_, &notes_);
   }
 
   // After a break, another copy has to look at each index again.

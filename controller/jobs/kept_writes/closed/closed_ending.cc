@@ -40,14 +40,19 @@ StatusOr<LiveState> ReadLiveState(opensearch::RestClient& live) {
 }
 
 Status PassSettingsVersions(opensearch::RestClient& live, const RetainedState& retained,
-                            const LiveState& present, KeptIndexes* results) {
+                            const LiveState& present, KeptIndexes* results,
+                            std::vector<std::string>* notes) {
   std::map<std::string, uint64_t> used;
   for (const auto& [name, index] : present.marks.indexes) {
     const auto newer = retained.marks.indexes.find(name);
     if (newer != retained.marks.indexes.end() && newer->second.uuid == index.uuid)
       used[name] = newer->second.settings_version;
   }
-  DROVER_ASSIGN_OR_RETURN(const auto refused, KeepSnapshotsRestorable(live, used));
+  std::vector<std::string> read_only;
+  DROVER_ASSIGN_OR_RETURN(const auto refused, KeepSnapshotsRestorable(live, used, &read_only));
+  if (!read_only.empty())
+    notes->push_back("read-only index " + NearestInWords(read_only, "") + ": " +
+                     opensearch::kMayNotBeRestorable);
   for (const std::string& name : refused)
     NoteNotKept(opensearch::kMayNotBeRestorable, 0, false, &(*results)[name]);
   return OkStatus();

@@ -14,7 +14,8 @@ StatusOr<LiveState> ReadLiveState(opensearch::RestClient& live);
 
 // See opensearch/snapshots/restorable.h.
 Status PassSettingsVersions(opensearch::RestClient& live, const RetainedState& retained,
-                            const LiveState& present, KeptIndexes* results);
+                            const LiveState& present, KeptIndexes* results,
+                            std::vector<std::string>* notes);
 
 // Nothing else lets the cluster open, or the ending say that every write was kept. Each difference
 // goes into the results of `run`. `failed` are the indexes whose loss is known.
