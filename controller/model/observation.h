@@ -314,6 +314,8 @@ struct Inspection {
   std::optional<std::map<std::string, SearchContexts>> search_contexts = std::nullopt;
   StatusOr<std::vector<AnalysisFileView>> analysis_files = std::vector<AnalysisFileView>();
   Security security = Security::kUnknown;
+  // Those with a field of the type wildcard, while the cluster runs 2.x.
+  std::optional<std::set<std::string>> wildcard_indices = std::set<std::string>();
 };
 
 // A condition that _cluster/health can wait for by itself.

@@ -115,6 +115,35 @@ std::optional<std::set<std::string>> FindNmslibTemplates(RestClient& client) {
   return found;
 }
 
+bool HasWildcardField(const nlohmann::json& mapping) {
+  return mapping.is_structured() && (Text(At(mapping, {"type"})) == "wildcard" ||
+                                     std::ranges::any_of(mapping, HasWildcardField));
+}
+
+// The type exists since 2.15. All mappings can be large, so the statistics come first.
+std::optional<std::set<std::string>> FindWildcardIndices(RestClient& client,
+                                                         const rollout::ClusterObservation& seen) {
+  std::set<std::string> found;
+  const auto may_have_them = [](const rollout::NodeView& node) {
+    const auto version = rollout::ParseVersion(node.version);
+    return version >= rollout::Version{2, 15, 0} && version < rollout::Version{3, 0, 0};
+  };
+  if (std::ranges::none_of(seen.nodes, may_have_them)) return found;
+  const nlohmann::json types = AskOrNull(
+      client, "/_cluster/stats?timeout=10s&filter_path=indices.mappings.field_types.name");
+  if (types.is_object() && !std::ranges::contains(At(types, {"indices", "mappings", "field_types"}),
+                                                  nlohmann::json{{"name", "wildcard"}}))
+    return found;
+  const nlohmann::json state = AskOrNull(
+      client,
+      "/_cluster/state/metadata?filter_path=metadata.indices.*.mappings.*.properties.**.type");
+  if (!state.is_object()) return std::nullopt;
+  for (const auto& [name, index] : At(state, {"metadata", "indices"}).items()) {
+    if (HasWildcardField(index)) found.insert(name);
+  }
+  return found;
+}
+
 std::map<std::string, uint64_t> ReadStored(const nlohmann::json& answer) {
   std::map<std::string, uint64_t> bytes;
   const nlohmann::json& nodes = At(answer, {"nodes"});
@@ -202,6 +231,7 @@ Inspection InspectCluster(RestClient& client, const rollout::ClusterObservation&
   inspection.search_contexts = ReadSearchContexts(client);
   inspection.nmslib_indices = FindNmslib(client, seen);
   inspection.nmslib_templates = FindNmslibTemplates(client);
+  inspection.wildcard_indices = FindWildcardIndices(client, seen);
   inspection.analysis_files = TestAnalysisFiles(client, seen);
   inspection.security = ReadSecurity(client, seen);
   if (client.spec().tls.client_certificate.empty()) return inspection;

@@ -48,6 +48,15 @@ Problem ProblemOf(const CheckInput& in, const IndexView& index, const Upgrade& u
                 "3.x, so it cannot be allocated in a mixed cluster",
             AllAtOnce(in)};
   }
+  if (const auto& found = in.world.inspection.wildcard_indices;
+      to_three && index.docs != 0 && found && found->contains(index.name)) {
+    return {index.name +
+                " has a wildcard field: in 3.x, a pattern such as K* or *7 misses the documents "
+                "that 2.x has written (OpenSearch#17349)",
+            "reindex it with the type keyword first; or waive P11, and right after the upgrade "
+            "write its documents again: POST " +
+                UrlWord(index.name) + "/_update_by_query?conflicts=proceed"};
+  }
   // Versions between did not know the codec by the name that those before had given it
   // (security-analytics, CorrelationCodecVersion).
   if (upgrade.from < Version{2, 12, 0} && upgrade.to >= Version{2, 12, 0} &&
@@ -126,12 +135,15 @@ Finding RunP11(const CheckInput& in) {
     for (const std::string& path : *templates) problems.push_back(NmslibTemplateProblem(path));
   }
   if (!problems.empty()) return BlockOf(problems);
-  if (rejects_nmslib && !templates) {
-    concerns.insert(concerns.begin(),
-                    {"the templates could not be read (GET _cluster/state/metadata)",
-                     "look for nmslib in GET _index_template, _component_template and _template"});
-    return NotCheckedOf(concerns);
-  }
+  std::vector<Problem> unread;
+  if (rejects_nmslib && !templates)
+    unread.push_back({"the templates could not be read (GET _cluster/state/metadata)",
+                      "look for nmslib in GET _index_template, _component_template and _template"});
+  if (upgrade.Crosses({3, 0, 0}) && !in.world.inspection.wildcard_indices)
+    unread.push_back(
+        {"the mappings could not be read", "look for the type wildcard in GET _mapping"});
+  concerns.insert_range(concerns.begin(), unread);
+  if (!unread.empty()) return NotCheckedOf(concerns);
   if (!concerns.empty()) return WarnOf(concerns);
   return Pass(
       "the codecs, engines, stores and replication types of all indexes are compatible with " +
@@ -145,7 +157,8 @@ Check P11() {
           .title = "Codec, engine and store compatibility",
           .asks =
               "GET _cluster/state/metadata: codec, store, replication, remote_store and knn of "
-              "every index, and the k-NN engines of templates; GET INDEX/_mapping of k-NN indexes",
+              "every index, its wildcard fields, and the k-NN engines of templates; GET "
+              "INDEX/_mapping of k-NN indexes",
           .needs_target = true,
           .repeat = Repeat::kEachStop,
           .run = &RunP11};

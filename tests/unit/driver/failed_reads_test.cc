@@ -27,6 +27,8 @@ std::set<std::string> HarmlessFailures() {
       // Only for the templates before 3.x, which is not this target. Else P11 is not checked.
       // P51 warns.
       "GET /_cluster/state/metadata",
+      // The mappings are then searched for wildcard fields in any case.
+      "GET /_cluster/stats",
       // P2 still blocks for a red index, without the reason.
       "POST /_cluster/allocation/explain",
       // The counts have no value: the plan's estimate and the outcome's comparison say so.

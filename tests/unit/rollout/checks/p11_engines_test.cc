@@ -96,5 +96,18 @@ TEST(P11Test, ATemplateThatNamesNmslibBlocks3) {
   testing::ExpectNotChecked(RunOne("P11", world, HealthySpec(), To("3.5.0")), "templates");
 }
 
+TEST(P11Test, AWildcardFieldBlocksTheUpgradeTo3) {
+  World world = testing::HealthyWorld();
+  const std::string name = world.cluster.indices.front().name;
+  world.inspection.wildcard_indices = {name};
+  PlanRequest request = testing::UpgradeRequest();
+  const auto run = [&] { return testing::RunOne("P11", world, testing::HealthySpec(), request); };
+  EXPECT_EQ(run().verdict, Verdict::kPass);
+  request.to_version = "3.8.0";
+  testing::ExpectBlocks(run(), name + " has a wildcard field");
+  world.inspection.wildcard_indices.reset();
+  EXPECT_EQ(run().verdict, Verdict::kNotChecked);
+}
+
 }  // namespace
 }  // namespace drover::rollout
