@@ -187,7 +187,11 @@ Status DraftClusterCampaign(const jobs::Parts& parts, const Caller& caller,
         driver::ShareRejections(*parts.rollouts, cluster.record.name, &c->wanted));
   const std::vector<Candidate> candidates = AddClusters(parts, request, known, observe, c);
   DROVER_RETURN_IF_ERROR(FindPartners(parts, request.options(), c, warnings));
-  return AssignWaves(request.options(), candidates, c, warnings);
+  pb::CampaignOptions options = request.options();
+  if (options.waves().empty() &&
+      std::ranges::count(c->clusters, false, &campaign::ClusterState::up_to_date) > 1)
+    options.add_waves()->set_clusters(1);
+  return AssignWaves(options, candidates, c, warnings);
 }
 
 }  // namespace

@@ -93,8 +93,8 @@ class CampaignDraftTest : public ::testing::Test {
   pb::StartCampaignRequest request_;
 };
 
-TEST_F(CampaignDraftTest, WithoutWavesThereIsOne) {
-  EXPECT_THAT(Waves(), ElementsAre("0123456789"));
+TEST_F(CampaignDraftTest, WithoutWavesOneClusterGoesFirst) {
+  EXPECT_THAT(Waves(), ElementsAre("0", "123456789"));
 }
 
 TEST_F(CampaignDraftTest, NumbersSharesAndTheRest) {

@@ -212,7 +212,8 @@ TEST_F(CampaignCliTest, WavesAreForSeveralClusters) {
 
 TEST_F(CampaignCliTest, TheConfirmationNamesTheCanary) {
   campaigns_.campaign.add_canaries("logs-eu-4");
-  const Result result = Run({"restart", "--all", "--soak", "1h", "--yes", "--detach"});
+  const Result result =
+      Run({"restart", "--all", "--waves", "rest", "--soak", "1h", "--yes", "--detach"});
   EXPECT_THAT(result.err, HasSubstr("\ncanary: logs-eu-4\nwarning: --soak has no effect"));
   EXPECT_EQ(campaigns_.started.at(1).canaries_size(), 1);
 }

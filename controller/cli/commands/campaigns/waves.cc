@@ -183,12 +183,13 @@ StatusOr<v1::CampaignOptions> ReadWaves(const WaveArgs& args) {
   } else {
     DROVER_ASSIGN_OR_RETURN(options, ReadWaveFile(args.waves));
   }
-  if (options.waves_size() == 0) options.add_waves();
-  // The remaining clusters form a last wave, which --soak and --ask must hold back too.
-  const v1::WaveSpec& last = *options.waves().rbegin();
-  const bool leaves_some =
-      last.clusters() > 0 || last.percent() % 100 > 0 || !last.selector().empty();
-  if (leaves_some && (args.ask || !args.soak.empty())) options.add_waves();
+  if (args.ask || !args.soak.empty()) {
+    if (options.waves().empty()) options.add_waves()->set_clusters(1);
+    // The remaining clusters form a last wave, which --soak and --ask must hold back too.
+    const v1::WaveSpec& last = *options.waves().rbegin();
+    if (last.clusters() > 0 || last.percent() % 100 > 0 || !last.selector().empty())
+      options.add_waves();
+  }
   // Nothing comes after the last wave that a soak could keep back.
   for (int i = 0; i + 1 < options.waves_size() && !args.soak.empty(); ++i) {
     DROVER_RETURN_IF_ERROR(SetSoak("--soak", args.soak, options.mutable_waves(i)));
