@@ -6,6 +6,7 @@
 
 #include "common/base/quoting.h"
 #include "common/base/version_range.h"
+#include "common/base/words.h"
 #include "controller/driver/await_agent.h"
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/versions/dashboards.h"
@@ -243,6 +244,9 @@ class TargetLookup {
     }
     // A registry may have removed the release that runs.
     if (available.empty() || (candidates.empty() && !IsInRange(running_.Tag(), range))) {
+      if (range != "latest" && range != "patch" && request_.min_release_age == Millis(0) &&
+          std::ranges::contains(tags.tags, FillVersion(parts.tag, range)))
+        return FromTag(Filled(pattern));
       return FailedPrecondition("--to " + range + " matches no tag of " + searched + " " + source +
                                 (tags.incomplete.empty() ? "" : " (" + tags.incomplete + ")") +
                                 "; name a version such as 2.19.1, or an --image");
@@ -278,6 +282,22 @@ class TargetLookup {
                                               rollout::IsSecured(spec_));
     }
     return InRunningForm();
+  }
+
+  // Such as 3.8, in a repository without longer tags. A timer repeats the command.
+  StatusOr<ExactTarget> FromTag(const std::string& image) {
+    const std::string named = std::exchange(request_.image, image);
+    if (!may_pull_) return ExactTarget{request_};
+    DROVER_ASSIGN_OR_RETURN(const rollout::Version version, ReadVersion());
+    request_.target_notes.push_back(image + " contains OpenSearch " + version.ToString());
+    if (running_.rejected.contains(version))
+      return FailedPrecondition(
+          request_.target_notes.back() +
+          ", which has failed or was rolled back; to install it anyway, use --image " +
+          ShellWord(image) + " instead of --to");
+    if (version != running_.opensearch || !IsUniform()) return FromImage(version);
+    request_.image = named;
+    return Reached();
   }
 
   StatusOr<rollout::Version> ReadVersion() {
