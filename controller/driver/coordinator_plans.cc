@@ -106,11 +106,21 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
     full.strategy = rollout::Strategy::kFull;
     StatusOr<rollout::Plan> plan = DraftFor(full, spec, nodes);
     if (plan.ok() && plan->Startable()) return plan;
-    if (plan.ok() && (wanted.unattended || spec.snapshot.is_optional)) {
-      // The refusal must not ask for a repository that only the rolling upgrade needs.
-      StatusOr<rollout::Plan> rolling = DraftFor(exact.request, spec, nodes);
-      return rolling.ok() && rolling->Startable() ? rolling : plan;
+    if (!plan.ok()) return DraftFor(exact.request, spec, nodes);
+    const rollout::CheckResult& block =
+        *std::ranges::find(plan->checks, rollout::Verdict::kBlock, &rollout::CheckResult::verdict);
+    StatusOr<rollout::Plan> rolling = DraftFor(exact.request, spec, nodes);
+    if (rolling.ok() && rolling->Startable()) {
+      rolling->checks.push_back(rollout::Judge(
+          {.id = "V1", .title = "Volume backup", .repeat = rollout::Repeat::kOnce},
+          rollout::Warn(
+              "no volume backup is taken, because " + block.id + " blocks that: " + block.evidence,
+              block.remedy),
+          {}));
+      return rolling;
     }
+    // The refusal must not ask for a repository that only the rolling upgrade needs.
+    return wanted.unattended || spec.snapshot.is_optional ? plan : rolling;
   }
   return DraftFor(exact.request, spec, nodes);
 }

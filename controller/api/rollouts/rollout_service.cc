@@ -233,6 +233,11 @@ Handler RolloutService::CreatePlan() {
         }
         const auto wanted = ReadPlanRequest(caller, question);
         if (!wanted.ok()) return rpc::ToGrpc(wanted.status());
+        // A job such as a rehearsal changes what the checks see. P29 reports an open rollout.
+        const auto open = driver::OpenRollouts(*parts_.rollouts, wanted->cluster);
+        const Status idle = parts_.coordinator->CheckIdle(wanted->cluster);
+        if (open.ok() && open->empty() && idle.code() == StatusCode::kFailedPrecondition)
+          return jobs::ClusterBusy(idle);
         const auto plan = parts_.coordinator->CreatePlan(*wanted, caller.name);
         if (!plan.ok()) return rpc::ToGrpc(plan.status());
         ToProto(**plan, answer->mutable_plan());
