@@ -134,7 +134,7 @@ Status Session::ConnectOnce() {
     std::lock_guard lock(mutex_);
     stream_ = stream;
     channel_ = channel;
-    welcomed_ = live_ = closed_ = connect_anew_ = false;
+    welcomed_ = live_ = closed_ = connect_anew_ = is_older_ = false;
     controller_clock_.Clear();
   }
   tunnels_.Allow([this, identity] { return parts_.channels(identity); });
@@ -156,7 +156,10 @@ Status Session::HoldConnection(const std::shared_ptr<grpc::Channel>& channel,
                                HostIdentity identity) {
   std::unique_lock lock(mutex_);
   changed_.wait_for(lock, rpc::kHandshakeTimeout,
-                    [this] { return welcomed_ || closed_ || stopping_; });
+                    [this] { return welcomed_ || closed_ || stopping_ || is_older_; });
+  if (is_older_)
+    return FailedPrecondition(
+        "it is older than this agent, and would skip safeguards: update the controller first");
   if (!welcomed_ && !closed_ && !stopping_) {
     return DeadlineExceeded("no Welcome within " + FormatDuration(rpc::kHandshakeTimeout));
   }
@@ -225,12 +228,6 @@ v1::Hello Session::MakeHello(const HostIdentity& identity) {
   v1::Hello hello;
   parts_.verbs->FillHello(&hello);
   hello.set_protocol(kProtocol);
-  // The control API shows these names, and a controller without a protocol number plans by them.
-  for (const char* name :
-       {"configured-volumes", "container-comparison", "follows-leader", "guarded-recreate", "hooks",
-        "isolated-rehearsal", "linked-backups", "local-images", "move-data", "node-return",
-        "rehearsal-copy", "retained-copy", "retained-restore", "start-checks", "tunnels"})
-    hello.add_capabilities(name);
   hello.set_host_name(identity.host_name);
   hello.set_agent_version(options_.agent_version);
   hello.set_boot_id(options_.boot_id);
@@ -244,6 +241,11 @@ v1::Hello Session::MakeHello(const HostIdentity& identity) {
 }
 
 void Session::OnMessage(v1::ControllerMessage message) {
+  {
+    const std::lock_guard lock(mutex_);
+    is_older_ |= message.has_welcome() && !CanUseController(message.welcome().protocol());
+    if (is_older_) return changed_.notify_all();
+  }
   switch (message.message_case()) {
     case v1::ControllerMessage::kWelcome:
       return OnWelcome(message.welcome());

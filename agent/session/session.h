@@ -115,6 +115,7 @@ class Session final : private StreamListener, private EventSink {
   std::shared_ptr<ControlStream> stream_;
   std::shared_ptr<grpc::Channel> channel_;  // of stream_
   bool welcomed_ = false;
+  bool is_older_ = false;  // the controller, by its Welcome
   bool live_ = false;
   bool closed_ = true;
   bool stopping_ = false;

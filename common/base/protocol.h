@@ -10,7 +10,7 @@ namespace drover {
 // A program that states no number has 0.
 inline constexpr uint32_t kProtocol = 2;
 
-// Whether this client may use a controller that states that number.
+// Whether this client or agent may use a controller that states that number.
 constexpr bool CanUseController(uint32_t protocol) { return protocol >= kProtocol; }
 
 }  // namespace drover

@@ -395,7 +395,6 @@ Status ErrorOf(const pb::OperationError& error, const std::string& host) {
 void ApplyHello(const pb::Hello& hello, rollout::HostView* view) {
   view->agent_version = hello.agent_version();
   view->boot_id = hello.boot_id();
-  view->capabilities = {hello.capabilities().begin(), hello.capabilities().end()};
   view->protocol = hello.protocol();
   ApplyVersions(hello, view);
   view->policy_summary.assign(hello.policy_summary().begin(), hello.policy_summary().end());

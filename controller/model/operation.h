@@ -431,7 +431,6 @@ struct HostView {
   Millis clock_offset{};                               // the host's clock less the controller's
   std::optional<Time> last_seen, connected_since;
   uint32_t protocol = 0;                         // see agent_protocol.h
-  std::set<std::string> capabilities = {};       // only shown
   std::string boot_id = {};                      // empty: not known
   std::optional<Time> booted_at = std::nullopt;  // by the controller's clock
   std::map<std::string, HookView> hooks = {}, actions = {};

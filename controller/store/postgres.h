@@ -43,8 +43,7 @@ Millis BootTime();
 // Thread safe, and never waits for the database.
 class Lease {
  public:
-  // Since when and why the database is unavailable; empty if it is available. Older clients
-  // recognize the text by its start, "the database ".
+  // Since when and why the database is unavailable; empty if it is available.
   virtual std::string Problem() = 0;
   // For how long no other controller can lead; zero or less if one may already.
   virtual Millis Remaining() = 0;

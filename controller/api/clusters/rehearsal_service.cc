@@ -94,30 +94,20 @@ void ReadNeeds(const AtHand& at, const std::vector<jobs::Search>& searches,
   }
 }
 
-// The newest that has what is needed, or else a new one. Older clients have not asked for a new
-// one, and get the newest whole one instead.
-Status ChooseSnapshot(ClusterAtHand& cluster, rollout::RehearsalRequest& wanted, bool may_take,
-                      AtHand& at) {
+// The newest that has what is needed, or else a new one.
+Status ChooseSnapshot(ClusterAtHand& cluster, rollout::RehearsalRequest& wanted, AtHand& at) {
   DROVER_ASSIGN_OR_RETURN(at.repository, cluster.api->GetRepository(cluster.repository()));
   opensearch::AllSnapshots all;
   if (at.repository.exists) {
     DROVER_ASSIGN_OR_RETURN(all, opensearch::ListAllSnapshots(*cluster.api, cluster.repository()));
   }
   std::ranges::sort(all.snapshots, std::greater(), &rollout::SnapshotView::ended_at);
-  auto found = std::ranges::find_if(all.snapshots, [&](const rollout::SnapshotView& one) {
+  const auto found = std::ranges::find_if(all.snapshots, [&](const rollout::SnapshotView& one) {
     return rollout::HasWhatIsNeeded(one, wanted, at.world.cluster);
   });
-  if (found == all.snapshots.end() && !may_take)
-    found = std::ranges::find_if(all.snapshots, rollout::IsWhole);
   if (found != all.snapshots.end()) {
     at.snapshot = *found;
     return OkStatus();
-  }
-  if (!may_take) {
-    return FailedPrecondition(
-        "repository " + cluster.repository() +
-        " has no successful snapshot to rehearse with; take one first: drover snapshot create " +
-        at.spec.name);
   }
   // It is planned with first, so that a refusal takes none.
   wanted.snapshot = SnapshotChoice::kToBeTaken;
@@ -146,7 +136,7 @@ StatusOr<AtHand> Look(const jobs::Parts& parts, const pb::RehearseRequest& reque
   StatusOr<ClusterAtHand> cluster = OpenCluster(parts, request.cluster());
   DROVER_RETURN_IF_ERROR(cluster.status());
   if (request.snapshot().empty()) {
-    DROVER_RETURN_IF_ERROR(ChooseSnapshot(*cluster, wanted, request.compare(), at));
+    DROVER_RETURN_IF_ERROR(ChooseSnapshot(*cluster, wanted, at));
     if (wanted.snapshot == SnapshotChoice::kToBeTaken) return at;
   } else {
     DROVER_ASSIGN_OR_RETURN(at.snapshot, FindSnapshot(*cluster, request.snapshot()));

@@ -36,7 +36,6 @@ void ToProto(const fleet::HostStatus& status, pb::Host* out, bool brief) {
   if (host.awaited_until != Time{}) ToProto(host.awaited_until, out->mutable_awaited_until());
   out->set_cordoned(host.cordoned);
   out->set_agent_version(host.agent_version);
-  for (const std::string& name : host.capabilities) out->add_capabilities(name);
   if (host.connected) out->set_protocol(host.protocol);
   if (const Status usable = rollout::CheckProtocol({&host}); !usable.ok())
     out->set_protocol_mismatch(Message(usable));

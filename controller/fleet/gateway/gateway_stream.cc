@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "common/base/log.h"
+#include "common/base/protocol.h"
 #include "common/rpc/limits.h"
 #include "controller/fleet/convert.h"
 #include "controller/fleet/gateway/gateway.h"
@@ -115,6 +116,7 @@ agent::v1::ControllerMessage Gateway::Welcome() const {
   agent::v1::ControllerMessage message;
   agent::v1::Welcome* welcome = message.mutable_welcome();
   welcome->set_epoch(options_.epoch);
+  welcome->set_protocol(kProtocol);
   *welcome->mutable_report_interval() = ToDuration(rpc::kReportInterval);
   *welcome->mutable_reconnect_window() =
       ToDuration(rpc::kReconnectWindowPerAgent * static_cast<int64_t>(hosts_.CountEnrolled()));

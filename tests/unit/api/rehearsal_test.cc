@@ -240,8 +240,6 @@ TEST_F(RehearsalTest, RefusesBeforeAnythingStarts) {
   ExpectRefused(pb::ERROR_REASON_REFUSED_BY_CHECK, "of memory free");
   served_.coordinator.world.hosts[0].connected = false;
   ExpectRefused(pb::ERROR_REASON_HOSTS_UNREACHABLE, "(h1)");
-  served_.cluster_api->snapshots[0].state = "PARTIAL";
-  ExpectRefused(pb::ERROR_REASON_REFUSED_BY_CHECK, "drover snapshot create search-prod");
 }
 
 // One node with an agent that can copy it. `old_` and `new_` are what the versions answer to the

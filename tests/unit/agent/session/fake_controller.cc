@@ -2,10 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include "common/base/protocol.h"
+
 namespace drover::agent {
 
 FakeController::FakeController() {
   welcome_.set_epoch(1);
+  welcome_.set_protocol(kProtocol);
   grpc::ServerBuilder builder;
   builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port_);
   builder.RegisterService(this);
@@ -20,7 +23,7 @@ std::shared_ptr<grpc::Channel> FakeController::NewChannel() {
 
 void FakeController::SetWelcome(const v1::Welcome& welcome) {
   std::lock_guard lock(mutex_);
-  welcome_ = welcome;
+  welcome_.MergeFrom(welcome);
 }
 
 void FakeController::SetConnectStatus(const grpc::Status& status) {

@@ -27,6 +27,15 @@ TEST_F(SessionTest, SaysHelloAndJournalsTheEpochOfWelcome) {
   EXPECT_EQ(controller_.WaitHello(2).highest_epoch(), 7U);
 }
 
+TEST_F(SessionTest, LeavesAnOlderControllerAndIgnoresItsWelcome) {
+  v1::Welcome welcome;
+  welcome.set_epoch(7);
+  welcome.set_protocol(1);
+  controller_.SetWelcome(welcome);
+  StartSession();
+  EXPECT_EQ(controller_.WaitHello(2).highest_epoch(), 0U);
+}
+
 TEST_F(SessionTest, SendsEventsAgainUntilTheyAreAcknowledged) {
   StartSession();
   controller_.WaitHello(1);
