@@ -24,8 +24,12 @@ bool IsOnSameFileSystem(const std::string& one, const std::string& other) {
 StatusOr<nlohmann::json> CheckRepository(const Task& task) {
   const std::string marker = task.request.at("used_marker");
   const std::string location = task.request.at("variables").at("RESTIC_REPOSITORY");
-  if (Status listed = task.repository.List(/*lock=*/true).status(); !listed.ok()) {
-    if (IsFile(marker) || !task.repository.Run({"init"}).ok()) return listed;
+  if (const auto listed = task.repository.List(/*lock=*/true); listed.ok()) {
+    DROVER_RETURN_IF_ERROR(CheckIsOriginal(
+        task, *listed,
+        {"", "", task.request.value("project", ""), task.request.value("origin", ""), Time()}));
+  } else {
+    if (IsFile(marker) || !task.repository.Run({"init"}).ok()) return listed.status();
     Emit("say", "Created the restic repository " + location +
                     ". Keep a copy of its password on another machine.");
   }

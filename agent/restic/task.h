@@ -37,6 +37,10 @@ bool IsSystemMount(const ContainerMount& mount);
 std::vector<std::string> OmittedMounts(const std::string& service,
                                        const std::vector<ContainerMount>& mounts);
 
+// Fails if this host's cluster may be a copy of the one whose backups are `all`: a restore takes
+// the newest from either. `cluster` has the project and the UUID.
+Status CheckIsOriginal(const Task& task, const std::vector<Snapshot>& all, const Snapshot& cluster);
+
 StatusOr<nlohmann::json> Upload(const Task& task);
 // Only describes it, unless the request has that description as `confirmed`.
 StatusOr<nlohmann::json> Restore(const Task& task);

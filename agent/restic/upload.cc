@@ -226,6 +226,11 @@ class Uploader {
   std::set<std::string> targets_ = {"drover.json", "project.json", "files"};
 };
 
+// The snapshot of this project that was last uploaded in full, into an undamaged repository.
+std::string UploadRecord(const Task& task, const std::string& project) {
+  return task.request.at("used_marker").get<std::string>() + "-" + project;
+}
+
 // restic does not send again what its index lists, so a lost file also spoils later snapshots.
 Status CheckAfterUpload(const Task& task) {
   const Status checked = task.repository.Check();
@@ -257,6 +262,21 @@ std::vector<std::string> OmittedMounts(const std::string& service,
   return omitted;
 }
 
+Status CheckIsOriginal(const Task& task, const std::vector<Snapshot>& all,
+                       const Snapshot& cluster) {
+  const auto last = std::ranges::find_if(all, [&cluster](const Snapshot& one) {
+    return one.project == cluster.project && one.cluster_uuid == cluster.cluster_uuid;
+  });
+  const std::string origin = task.request.value("origin", "");
+  if (last == all.end() || origin == "gone" || IsFile(UploadRecord(task, cluster.project)) ||
+      (origin.empty() && IsThisHost(last->host)))
+    return OkStatus();
+  return FailedPrecondition(
+      "this is a copy of the cluster on " + last->host +
+      ", whose restores would then take the copy's backup. Use another repository. If that cluster "
+      "is gone for good, run drover backup once with --original-is-gone");
+}
+
 StatusOr<json> Upload(const Task& task) {
   const json& backup = task.request.at("backup");
   Snapshot wanted{
@@ -271,22 +291,17 @@ StatusOr<json> Upload(const Task& task) {
   std::erase_if(earlier, [&wanted](const Snapshot& one) {
     return one.project != wanted.project || one.cluster_uuid != wanted.cluster_uuid;
   });
-  // The snapshot of this project that was last uploaded in full, into an undamaged repository.
-  const std::string record =
-      task.request.at("used_marker").get<std::string>() + "-" + wanted.project;
+  DROVER_RETURN_IF_ERROR(CheckIsOriginal(task, earlier, wanted));
+  const std::string record = UploadRecord(task, wanted.project);
   const std::string name =
       backup.at("name").get<std::string>() + " " + FormatTime(wanted.time) + " ";
   const auto confirm = [&](const json& summary) -> StatusOr<json> {
-    fs::remove(record);
+    DROVER_RETURN_IF_ERROR(WriteFileAtomically(record, "", 0600));
     DROVER_RETURN_IF_ERROR(CheckAfterUpload(task));
     DROVER_RETURN_IF_ERROR(
         WriteFileAtomically(record, name + summary.at("snapshot_id").get<std::string>(), 0600));
     return summary;
   };
-  if (!earlier.empty() && !IsFile(record) && !IsThisHost(earlier.front().host))
-    Emit("warning", "the last backup of this cluster is from " + earlier.front().host +
-                        ". If the cluster still runs there, give this copy another repository: a "
-                        "restore takes the newest backup from either host");
   // With a damaged parent, restic reports as errors the files that it sends again.
   std::string parent;
   const std::string last_upload = ReadFile(record).value_or("");

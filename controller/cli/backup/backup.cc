@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
+#include "common/base/files.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/cli/backup/failed_uploads.h"
@@ -21,7 +22,7 @@ namespace drover::cli {
 namespace {
 
 struct BackupArgs : PlanArgs {
-  bool upload_only = false;
+  bool upload_only = false, original_is_gone = false;
 };
 
 StatusOr<std::set<std::string>> ProjectsOfCluster(Session& session) {
@@ -40,13 +41,17 @@ StatusOr<FileLock> LockBackupsOfCluster(Session& session) {
   return LockBackups(session.local()->state, *projects.begin());
 }
 
-Status CheckResticRepository(Session& session, const ResticArgs& args) {
+Status CheckResticRepository(Session& session, const ResticArgs& args, bool is_original = false) {
   DROVER_ASSIGN_OR_RETURN(const auto projects, ProjectsOfCluster(session));
   if (projects.size() > 1)
     return FailedPrecondition("a restic backup holds one project, but the nodes are in " +
                               ListInWords({projects.begin(), projects.end()}) + "; use snapshots");
-  Status status =
-      CallRestic(session, args, "backup-" + session.local()->cluster, {{"step", "check"}}).status();
+  if (is_original)
+    DROVER_RETURN_IF_ERROR(WriteFileAtomically(
+        OriginMarker(session.local()->state, *projects.begin()), kOriginalIsGone, 0600));
+  Status status = CallRestic(session, args, "backup-" + session.local()->cluster,
+                             {{"step", "check"}, {"project", *projects.begin()}})
+                      .status();
   if (status.ok())
     session.Say("The restic repository works. The backup is uploaded while the nodes serve.",
                 Tone::kDim);
@@ -86,10 +91,11 @@ Status SendNewestBackup(Session& session, const ResticArgs& args, bool must_exis
   DROVER_ASSIGN_OR_RETURN(const v1::VolumeBackup backup, NewestVolumeBackup(session));
   nlohmann::json result;
   if (!backup.name().empty()) {
-    DROVER_ASSIGN_OR_RETURN(
-        result,
-        CallRestic(session, args, "backup-" + session.local()->cluster,
-                   {{"step", "upload"}, {"backup", nlohmann::json::parse(ToJson(backup))}}));
+    DROVER_ASSIGN_OR_RETURN(result,
+                            CallRestic(session, args, "backup-" + session.local()->cluster,
+                                       {{"step", "upload"},
+                                        {"project", backup.nodes(0).member().project()},
+                                        {"backup", nlohmann::json::parse(ToJson(backup))}}));
   }
   if (result.empty()) {
     const std::string none = "this host has no backup of the cluster that can be uploaded";
@@ -158,7 +164,10 @@ Exit RunBackup(Session& session, const BackupArgs& given) {
   const StatusOr<FileLock> lock = LockBackupsOfCluster(session);
   if (!lock.ok()) return session.Fail(lock.status());
   const bool uploads = given.upload_only || NamesRepository(session.env(), args.restic);
-  if (const Status usable = uploads ? CheckResticRepository(session, args.restic) : OkStatus();
+  if (const Status usable =
+          uploads || given.original_is_gone
+              ? CheckResticRepository(session, args.restic, given.original_is_gone)
+              : OkStatus();
       !usable.ok())
     return session.Fail(RecordUpload(session, usable));
   Exit exit = given.upload_only ? Exit::kOk : TakeVolumeBackup(session, args);
@@ -233,6 +242,8 @@ void AddBackup(ArgParser& app, Command& selected) {
   AddResticOptions(sub, args->restic);
   sub->add_flag("--upload-only", args->upload_only,
                 "Upload the newest volume backup; stop no node");
+  sub->add_flag("--original-is-gone", args->original_is_gone,
+                "This restored cluster replaces the original, so it may use its restic repository");
   sub->add_option("--keep-backups", args->keep_backups,
                   "Number of this command's backups to keep on this host (default 1); 0 keeps all")
       ->type_name("N");

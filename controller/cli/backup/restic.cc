@@ -179,6 +179,10 @@ std::string UnfinishedRestoreMarker(const LocalState& state, const std::string& 
   return state.directory + "/restore-" + project + ".unfinished";
 }
 
+std::string OriginMarker(const LocalState& state, const std::string& project) {
+  return ResticPath(state, "origin-" + project);
+}
+
 Status CheckNoRestoreIsOpen(const LocalState& state, const std::string& project, bool is_restore,
                             bool is_down) {
   const std::string lock = RestoreLockPath(state, project);
@@ -216,6 +220,7 @@ StatusOr<json> CallRestic(Session& session, const ResticArgs& args, const std::s
                   {"policy", local::OwnersPolicy(env).value_or("")},
                   {"used_marker", ResticPath(state, "used-" + crypto::Sha256Hex(WithoutUrlPassword(
                                                                   repository, repository)))}});
+  request["origin"] = ReadFile(OriginMarker(state, request.value("project", ""))).value_or("");
   if (const auto deadline = session.watch_deadline(); deadline != decltype(deadline)::max()) {
     const auto left =
         std::chrono::ceil<std::chrono::seconds>(deadline - std::chrono::steady_clock::now());

@@ -32,6 +32,10 @@ std::string UnfinishedRestoreMarker(const LocalState& state, const std::string& 
 Status CheckNoRestoreIsOpen(const LocalState& state, const std::string& project, bool is_restore,
                             bool is_down);
 
+// A file with the UUID of the cluster that the project is a restored copy of, or kOriginalIsGone.
+std::string OriginMarker(const LocalState& state, const std::string& project);
+inline constexpr char kOriginalIsGone[] = "gone";
+
 // Runs the `step` of the request in the directory named `scratch`, and shows its progress.
 StatusOr<nlohmann::json> CallRestic(Session& session, const ResticArgs& args,
                                     const std::string& scratch, nlohmann::json request);

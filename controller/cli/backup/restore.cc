@@ -40,7 +40,7 @@ class BackupRestore {
         ->type_name("ID");
     sub->add_flag("--keep-files", keep_files_, "Keep existing files that differ from the backup's");
     sub->add_flag("--original-is-gone", original_is_gone_,
-                  "The cluster of the backup no longer runs, so this one may write to its snapshot "
+                  "The cluster of the backup no longer runs, so this one may write to its "
                   "repositories");
     AddWaive(sub, args_.waive);
     sub->add_flag("--dry-run,--plan", plan_only_, "Only show what would be written");
@@ -81,6 +81,9 @@ class BackupRestore {
       session.Say("Nothing was changed.");
       return plan_only_ ? Exit::kOk : Exit::kError;
     }
+    DROVER_RETURN_IF_ERROR(
+        WriteFileAtomically(OriginMarker(mode.state, plan_.at("project")),
+                            original_is_gone_ ? kOriginalIsGone : backup_.cluster_uuid(), 0600));
     request.update(
         {{"snapshot", plan_.at("snapshot")},
          {"confirmed", plan_},
@@ -135,8 +138,7 @@ class BackupRestore {
   // Two clusters that write to one repository damage it.
   Status AskAboutOriginal(Session& session) {
     const bool uses_remote_store = plan_.value("uses_remote_store", false);
-    if (!original_is_gone_ && !args_.yes && session.env().CanAsk() &&
-        (uses_remote_store || !SharedStorage().empty()))
+    if (!original_is_gone_ && !args_.yes && session.env().CanAsk())
       original_is_gone_ = session.Confirm(
           "\nIs the original cluster on " + Sanitize(plan_.value("host", "")) + " gone for good?",
           false);
@@ -223,6 +225,10 @@ class BackupRestore {
               (original_is_gone_ ? ", which it uses again"
                                  : "; it writes no snapshot unless you confirm that the original "
                                    "cluster is gone (--original-is-gone)"));
+    if (!original_is_gone_)
+      row("Backups",
+          "this copy uploads none to that repository, unless you confirm that the original cluster "
+          "is gone");
     if (plan_.value("uses_remote_store", false))
       row("Warning",
           "remote-backed indexes get the present data of their storage, and not that of the backup",
