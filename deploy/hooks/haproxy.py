@@ -4,7 +4,7 @@
   run:  [/usr/share/drover/hooks/haproxy.py, drain,  --socket, "lb.example:9999", --backend, opensearch]
   undo: [/usr/share/drover/hooks/haproxy.py, enable, --socket, "lb.example:9999", --backend, opensearch]
 
-Both wait until HAProxy shows the result; the hook's timeout limits that.
+`enable` restores the state that `drain` has found. Both wait until HAProxy shows the result; the hook's timeout limits that.
 """
 
 from __future__ import annotations
@@ -16,6 +16,8 @@ import re
 import socket
 import sys
 import time
+import urllib.parse
+from pathlib import Path
 
 SOCKET_TIMEOUT = 10.0
 POLL_INTERVAL = 0.1
@@ -38,8 +40,9 @@ def connect(address: str) -> socket.socket:
 class Server:
     """One server of a backend, in one HAProxy."""
 
-    def __init__(self, address: str, backend: str, name: str) -> None:
+    def __init__(self, address: str, backend: str, name: str, directory: Path) -> None:
         self.address, self.backend, self.name = address, backend, name
+        self.record = directory / urllib.parse.quote(f"{address} {backend} {name}", safe="")
 
     def send(self, command: str) -> str:
         try:
@@ -53,6 +56,22 @@ class Server:
         refusal = self.send(f"set server {self.backend}/{self.name} state {state}")
         if refusal:
             raise HookError(f"HAProxy at {self.address} did not set {self.backend}/{self.name} to {state}: {refusal}")
+
+    def state(self) -> str:
+        """As `set server` has set it."""
+        for row in (line.split() for line in self.send(f"show servers state {self.backend}").splitlines()):
+            if row[3:4] == [self.name] and row[0].isdigit():
+                return next((state for bit, state in ((0x01, "maint"), (0x08, "drain")) if int(row[6]) & bit), "ready")
+        raise HookError(f"HAProxy at {self.address} has no server {self.backend}/{self.name}")
+
+    def begin_drain(self) -> None:
+        state = self.state()
+        # With a record, another state is from an earlier drain.
+        if state == "ready" or not self.record.exists():
+            self.record.parent.mkdir(parents=True, exist_ok=True)
+            self.record.write_text(state)
+        if state != "maint":
+            self.set_state("drain")
 
     def statistics(self) -> dict[str, str]:
         for row in csv.DictReader(self.send(f"show stat {self.backend} 4 -1").splitlines()):
@@ -83,10 +102,10 @@ def run(options: argparse.Namespace) -> None:
     for word in (options.backend, name):
         if not re.fullmatch(r"[\w.:-]+", word):
             raise HookError(f"{word!r} is not a valid name in HAProxy")
-    servers = [Server(address, options.backend, name) for address in options.socket]
+    servers = [Server(address, options.backend, name, options.state_directory) for address in options.socket]
     if options.command == "drain":
         for server in servers:
-            server.set_state("drain")
+            server.begin_drain()
         print(f"waiting for the requests on {name} to finish", flush=True)
         for server in servers:
             while not server.is_idle():
@@ -94,11 +113,13 @@ def run(options: argparse.Namespace) -> None:
             server.set_state("maint")
     elif os.environ.get("DROVER_SERVING") != "no":
         for server in servers:
-            server.set_state("ready")
+            server.set_state((server.record.exists() and server.record.read_text()) or "ready")
         print(f"waiting for {name} to be up", flush=True)
         for server in servers:
-            while not server.is_up():
+            while server.state() == "ready" and not server.is_up():
                 time.sleep(POLL_INTERVAL)
+        for server in servers:
+            server.record.unlink(missing_ok=True)
 
 
 def main() -> int:
@@ -109,9 +130,11 @@ def main() -> int:
     parser.add_argument("--backend", required=True)
     parser.add_argument("--server", default="{node}",
                         help="the server's name, with {node}, {host}, {service}, {project} or {cluster}; default: {node}")
+    parser.add_argument("--state-directory", type=Path, default="/var/lib/drover-haproxy",
+                        help="where `drain` records the earlier state; default: %(default)s")
     try:
         run(parser.parse_args())
-    except HookError as error:
+    except (HookError, OSError) as error:
         print(error, file=sys.stderr)
         return 1
     return 0

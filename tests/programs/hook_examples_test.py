@@ -94,7 +94,8 @@ class HaproxyTest(ExampleCase):
         return server.server_port
 
     def lb(self, command, *more, **variables):
-        return hook("haproxy.py", command, "--socket", self.directory / "socket", "--backend", "search", *more, **variables)
+        return hook("haproxy.py", command, "--socket", self.directory / "socket", "--backend", "search",
+                    "--state-directory", self.directory / "state", *more, **variables)
 
     def test_a_drain_waits_for_requests_and_only_a_serving_node_returns(self):
         with ThreadPoolExecutor() as pool:
@@ -112,8 +113,18 @@ class HaproxyTest(ExampleCase):
             self.succeeds(self.lb("enable", DROVER_SERVING=serving))
             self.assertEqual(get(self.port), node)
 
+    def test_a_state_that_the_owner_has_set_returns(self):
+        for state, node in (("maint", "os-2"), ("drain", "os-2"), ("ready", "os-1")):
+            with socket.socket(socket.AF_UNIX) as admin:
+                admin.connect(str(self.directory / "socket"))
+                admin.sendall(f"set server search/os-1 state {state}\n".encode())
+                admin.recv(100)
+            for command in ("drain", "drain", "enable"):
+                self.succeeds(self.lb(command))
+            self.assertEqual(get(self.port), node, state)
+
     def test_mistakes_fail_and_change_nothing(self):
-        for server, message in (("{host}", "No such server"), ("{nothing}", "DROVER_NOTHING is not set"), ("a b", "not a valid name")):
+        for server, message in (("{host}", "has no server"), ("{nothing}", "DROVER_NOTHING is not set"), ("a b", "not a valid name")):
             done = self.lb("drain", "--server", server)
             self.assertEqual(done.returncode, 1)
             self.assertIn(message, done.stderr)
