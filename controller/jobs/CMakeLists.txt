@@ -21,7 +21,7 @@ drover_room(drover_index_calls
     reindex/reindex_proof.cc
     temporary_node/node_plan.cc
     temporary_node/node_recovery.cc
-  DEPENDS drover_opensearch drover_rollout drover_base)
+  DEPENDS drover_opensearch drover_rollout drover_crypto drover_base)
 
 drover_room(drover_jobs
   SOURCES

@@ -164,7 +164,9 @@ ReindexDecision Complete(const ReindexView& view, const ReindexMemory& memory) {
   const std::string& name = view.name;
   const std::string& temporary = view.temporary_name;
   if (!view.index.ready) return {ReindexStep::kWait, "waiting for the shards of the new " + name};
-  if (!view.index.documents || view.index.documents != view.temporary.documents) {
+  // An interrupted attempt may have left the security index with documents under two IDs.
+  if (!view.index.documents || view.index.documents < view.temporary.documents ||
+      (view.index.documents > view.temporary.documents && !IsSecurityIndex(name))) {
     return Refuse("the new " + name + " has " + Documents(view.index) + " documents, but " +
                   temporary + " has " + Documents(view.temporary) + ". Keep " + temporary +
                   ", which is complete. Delete the new " + name + " and run this again");

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/crypto/crypto.h"
 #include "controller/jobs/reindex/reindex_body.h"
 #include "controller/jobs/reindex/reindex_client.h"
 #include "controller/jobs/reindex/reindex_fit.h"
@@ -19,6 +20,10 @@ using nlohmann::json;
 using rollout::TemporaryIndex;
 
 constexpr Millis kCompareTime{1'000};  // of one call
+
+// _update returns a document despite a read block. So in the copy of the security index, each ID
+// follows this, a secret and a space. It also stands for the task of that copy.
+constexpr char kHiddenId[] = "drover-hidden-";
 
 constexpr rollout::Version kKnowsMustExist{2, 19, 0};
 
@@ -131,6 +136,11 @@ class RestReindexApi final : public ReindexApi {
 
   StatusOr<std::string> BeginCopy(const std::string& index) override {
     proof_.reset();
+    if (rollout::IsSecurityIndex(index)) {
+      const auto hide = [this](const std::string& id) { return kHiddenId + secret_ + " " + id; };
+      DROVER_ASSIGN_OR_RETURN(hidden_, client_.CopyUnderNewIds(index, TemporaryIndex(index), hide));
+      return kHiddenId;
+    }
     DROVER_ASSIGN_OR_RETURN(const json settings, client_.Settings(index));
     DROVER_ASSIGN_OR_RETURN(const json started,
                             client_.Send("POST", "/_reindex?wait_for_completion=false&slices=auto",
@@ -170,6 +180,8 @@ class RestReindexApi final : public ReindexApi {
 
   Status HandOver(const std::string& index) override {
     const std::string temporary = TemporaryIndex(index);
+    for (const std::string& name : {index, temporary})
+      DROVER_RETURN_IF_ERROR(client_.CheckReadsAll(name));
     DROVER_ASSIGN_OR_RETURN(const json aliases, client_.Aliases(index));
     DROVER_ASSIGN_OR_RETURN(const rollout::Version version, client_.Version());
     json proved = AliasAction("remove", temporary, ProvedAlias(index));
@@ -210,6 +222,13 @@ class RestReindexApi final : public ReindexApi {
   }
 
   Status ForgetRecord(const std::string& index) override {
+    if (rollout::IsSecurityIndex(index)) {
+      const auto reveal = [](const std::string& id) {
+        return id.starts_with(kHiddenId) ? id.substr(id.find(' ') + 1) : "";
+      };
+      DROVER_RETURN_IF_ERROR(client_.RestoreBlock(index, std::nullopt));
+      DROVER_RETURN_IF_ERROR(client_.CopyUnderNewIds(index, index, reveal).status());
+    }
     DROVER_ASSIGN_OR_RETURN(const json state, client_.State(index));
     const json& mapping = MappingOf(At(state, {"metadata", "indices", index.c_str()}));
     return client_.Change("PUT", PathOf(index) + "/_mapping",
@@ -275,17 +294,19 @@ class RestReindexApi final : public ReindexApi {
     DROVER_ASSIGN_OR_RETURN(view->is_protected, IsProtected(view->name, At(indices, {name})));
     view->obstacles = WhyNotCopied(view->name, At(indices, {name}), At(about, {name}));
     const StatusOr<std::optional<IsmAssignment>> ism = client_.Policy(view->name);
-    if (ism.status().code() == StatusCode::kFailedPrecondition) {
-      view->obstacles.push_back(Message(ism.status()));
-      return OkStatus();
-    }
     if (ism.ok()) view->policy = ism->value_or(IsmAssignment()).policy;
-    return ism.status();
+    const Status status =
+        ism.ok() && view->obstacles.empty() ? client_.CheckReadsAll(view->name) : ism.status();
+    if (status.code() != StatusCode::kFailedPrecondition) return status;
+    view->obstacles.push_back(Message(status));
+    return OkStatus();
   }
 
   // The copy that runs, or the documents on both sides where none does.
   Status LookAtCopy(const std::string& task, rollout::ReindexView* view) {
-    if (!task.empty()) {
+    if (task == kHiddenId) {
+      view->task = {.id = task, .ended = true, .failure = "", .done = hidden_, .total = hidden_};
+    } else if (!task.empty()) {
       DROVER_ASSIGN_OR_RETURN(const json answer, client_.Ask("/_tasks/" + Escape(task)));
       view->task = ReadCopy(task, answer);
     } else {
@@ -348,6 +369,8 @@ class RestReindexApi final : public ReindexApi {
   }
 
   ReindexClient client_;
+  const std::string secret_ = crypto::RandomHex(16);
+  uint64_t hidden_ = 0;                  // documents
   std::unique_ptr<ContentCheck> proof_;  // of the index that was copied last
 };
 

@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "controller/opensearch/documents/bulk_writer.h"
+#include "controller/opensearch/documents/documents.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 
@@ -97,6 +99,51 @@ StatusOr<json> ReindexClient::Aliases(const std::string& index) {
                           Ask("/" + Escape(index) + "/_alias?expand_wildcards=all"));
   const json& aliases = At(answer, {index.c_str(), "aliases"});
   return aliases.is_object() ? aliases : json::object();
+}
+
+// The Security plugin refuses a clone to a user with document-level or field-level security, or
+// with field masking (DlsFlsValveImpl). This one fails in any case, because its target exists.
+Status ReindexClient::CheckReadsAll(const std::string& index) {
+  const RestRequest request{.method = "PUT",
+                            .path = "/" + Escape(index) + "/_clone/" + Escape(index)};
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
+  if (At(ParseJson(answer.body), {"error", "type"}) != "security_exception") return OkStatus();
+  return FailedPrecondition(
+      "Drover's user does not see all of " + index +
+      ": use one without document-level or field-level security and field masking");
+}
+
+StatusOr<uint64_t> ReindexClient::CopyUnderNewIds(
+    const std::string& from, const std::string& to,
+    const std::function<std::string(const std::string&)>& new_id) {
+  DROVER_RETURN_IF_ERROR(Change("POST", "/" + Escape(from) + "/_refresh"));
+  DROVER_ASSIGN_OR_RETURN(const json found,
+                          AskForDocuments(client_, "POST", "/" + Escape(from) + "/_search",
+                                          R"({"size":1000,"version":true})"));
+  std::vector<std::string> writes, deletions;
+  for (const StoredDocument& one : DocumentsOf(At(found, {"hits", "hits"}))) {
+    const std::string id = new_id(one.id);
+    if (id.empty()) continue;
+    writes.push_back(BulkAction(
+        "index",
+        {{"_index", to}, {"_id", id}, {"version", one.version}, {"version_type", "external_gte"}},
+        one.source));
+    if (from == to)
+      deletions.push_back(BulkAction("delete", {{"_index", from}, {"_id", one.id}}, ""));
+  }
+  for (const auto* actions : {&writes, &deletions}) {
+    DROVER_ASSIGN_OR_RETURN(const auto results, WriteInBulk(client_, *actions, [](Millis delay) {
+                              return delay == Millis(0)
+                                         ? OkStatus()
+                                         : Unavailable("the cluster has not taken a bulk request");
+                            }));
+    for (const WriteResult& result : results) {
+      if (!result.IsDone())
+        return FailedPrecondition(to + " has rejected a document: " + result.error);
+    }
+  }
+  DROVER_RETURN_IF_ERROR(Change("POST", "/" + Escape(to) + "/_refresh"));
+  return writes.size();
 }
 
 StatusOr<bool> ReindexClient::PutBlock(const std::string& index, const std::string& kind) {

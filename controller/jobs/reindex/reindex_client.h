@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_JOBS_REINDEX_REINDEX_CLIENT_H_
 #define DROVER_CONTROLLER_JOBS_REINDEX_REINDEX_CLIENT_H_
 
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -44,6 +45,13 @@ class ReindexClient {
   Status AttachPolicy(const std::string& index, const IsmAssignment& assignment) {
     return AttachIsmPolicy(client_, index, assignment);
   }
+
+  // FAILED_PRECONDITION unless the user sees every document and field of the index.
+  Status CheckReadsAll(const std::string& index);
+  // Of a small index: writes each document to `to`, under its new ID unless that is empty, and
+  // returns how many. Within one index, it deletes the document under the old ID.
+  StatusOr<uint64_t> CopyUnderNewIds(const std::string& from, const std::string& to,
+                                     const std::function<std::string(const std::string&)>& new_id);
 
   // Returns once no write is under way any more and none begins.
   Status BlockWrites(const std::string& index);
