@@ -395,6 +395,9 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
       GiveUpOn(
           e, i,
           "was started again and did not join within " + FormatDuration(e.rules().join_timeout));
+    } else if (seen.error.empty() && !m.join_fault.empty() && !MustStart(e, i) &&
+               m.cells[static_cast<size_t>(Cell::kUp)].started_at < e.now() - kUsualBoot) {
+      GiveUpOn(e, i, "runs, but does not join: " + m.join_fault);
     } else if (!e.Busy(i)) {
       ReadLastReport(e, i, "container");
     }
