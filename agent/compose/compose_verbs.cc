@@ -83,9 +83,7 @@ v1::OperationError ComposeVerbs::Check(const v1::StartOperation& order) {
 
 v1::OperationEnd ComposeVerbs::Run(const v1::StartOperation& order, const Progress& progress,
                                    const StopRequest& stop) {
-  v1::OperationEnd end = runner_.Run(order, progress, stop);
-  if (order.verb().has_set_image() || order.verb().has_restore_file()) edited_ = true;
-  return end;
+  return runner_.Run(order, progress, stop);
 }
 
 v1::OperationEnd ComposeVerbs::Examine(const v1::StartOperation& order, Time started_at) {
@@ -95,6 +93,13 @@ v1::OperationEnd ComposeVerbs::Examine(const v1::StartOperation& order, Time sta
 v1::HostReport ComposeVerbs::Report() {
   v1::HostReport report = reporter_.Report();
   rehearsals_.AddKept(&report);
+  const std::lock_guard lock(files_mutex_);
+  for (const v1::Project& project : report.projects()) {
+    std::error_code missing;
+    for (const v1::ProjectFile& file : project.files())
+      reported_files_.try_emplace(file.path(),
+                                  std::filesystem::last_write_time(file.path(), missing));
+  }
   return report;
 }
 
@@ -162,7 +167,12 @@ bool ComposeVerbs::WaitForChange(Millis timeout) {
   starts_.RemoveLeftovers();
   const bool changed = watcher_.WaitForChange(timeout);
   const bool run_changed = runs_.Poll();
-  return edited_.exchange(false) || changed || run_changed;
+  const std::lock_guard lock(files_mutex_);
+  const size_t edited = std::erase_if(reported_files_, [](const auto& file) {
+    std::error_code missing;
+    return std::filesystem::last_write_time(file.first, missing) != file.second;
+  });
+  return edited > 0 || changed || run_changed;
 }
 
 }  // namespace drover::agent

@@ -2,8 +2,10 @@
 #ifndef DROVER_AGENT_COMPOSE_COMPOSE_VERBS_H_
 #define DROVER_AGENT_COMPOSE_COMPOSE_VERBS_H_
 
-#include <atomic>
+#include <filesystem>
 #include <functional>
+#include <map>
+#include <mutex>
 #include <string>
 
 #include "agent/compose/editing/shared_place.h"
@@ -81,7 +83,9 @@ class ComposeVerbs final : public HostVerbs {
   HostReporter reporter_;
   LogReader logs_;
   ContainerWatcher watcher_;
-  std::atomic<bool> edited_ = false;  // a file, which the Engine has no event for
+  // The Engine has no event for an edit.
+  std::mutex files_mutex_;
+  std::map<std::string, std::filesystem::file_time_type> reported_files_;
 
   Rehearsals rehearsals_;
 };

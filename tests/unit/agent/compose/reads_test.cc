@@ -251,7 +251,8 @@ TEST_F(Reads, WaitsForChangesOfItsOwnProjects) {
   EXPECT_FALSE(verbs_->WaitForChange(Millis(10)));
 }
 
-TEST_F(Reads, ItsOwnEditOfAFileIsAChange) {
+TEST_F(Reads, AnEditOfAReportedFileIsAChange) {
+  ASSERT_GT(verbs_->Report().projects_size(), 0);
   ASSERT_EQ(Run(SetImageOrder()).state(), v1::OPERATION_STATE_SUCCEEDED);
   EXPECT_TRUE(verbs_->WaitForChange(Millis(10)));
   EXPECT_FALSE(verbs_->WaitForChange(Millis(10)));
