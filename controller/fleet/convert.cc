@@ -381,6 +381,7 @@ rollout::ProjectView FromProto(const pb::Project& project, Millis clock_offset) 
   view.error = project.error();
   view.denials.assign(project.denials().begin(), project.denials().end());
   view.denied_by_policy = project.denied_by_policy();
+  view.inactive_services.assign_range(project.inactive_services());
   for (const pb::Image& image : project.images()) view.images.push_back(ToView(image));
   for (const pb::ImageEdit& edit : project.edits()) view.edits.push_back(ToEdit(edit));
   return view;

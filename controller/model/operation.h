@@ -401,6 +401,7 @@ struct ProjectView {
   std::vector<ImageView> images;      // those that were asked for
   std::vector<ImageEdit> edits = {};  // the same
   bool denied_by_policy = false;      // the first denial can be lifted in the policy file
+  std::vector<std::string> inactive_services = {};  // their profiles are off
 
   const ServiceView* Service(const std::string& service) const;
   // Null where it was not asked for.

@@ -162,6 +162,11 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
     entry->set_sha256(file.sha256);
   }
   for (const auto& [name, config] : view.services) names.insert(name);
+  if (!view.ways.empty() && view.ways.front().files.ok()) {
+    for (const auto& [name, profiles] : ServiceProfiles(*view.ways.front().files)) {
+      if (!names.contains(name) && !profiles.empty()) project.add_inactive_services(name);
+    }
+  }
   for (const std::string& name : names) {
     if (static_cast<size_t>(project.services_size()) >= kMaxServices) break;
     v1::Service* service = project.add_services();

@@ -242,6 +242,10 @@ std::vector<Advice> AdviceAfterRepair(const std::vector<DiagnosedNode>& nodes, c
                           service.name + "."});
     }
     AdviseOnStopped(stopped, &advice);
+    if (!node.service.container && !project->inactive_services.empty())
+      advice.push_back(
+          {"These services are in a profile, and have no container; start those that you use: " +
+           Joined(project->inactive_services, ", ") + "."});
   }
   return advice;
 }
