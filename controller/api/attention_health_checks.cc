@@ -13,6 +13,21 @@ namespace {
 constexpr Millis kSchedulerPeriod{1'000};
 constexpr size_t kMinChecksPerPeriod = 20;
 
+// False if the rollout has left no alias or data stream that refuses them.
+bool TakesWritesAgain(opensearch::ClusterApi& api, const pb::Rollout& rollout) {
+  if (std::ranges::none_of(rollout.problems(), &pb::StackProblem::has_write_target)) return false;
+  const auto cluster = api.ObserveForGate();
+  if (!cluster.ok()) return false;
+  rollout::World world;
+  world.cluster = *cluster;
+  world.contents = api.ReadContents(/*count=*/false);
+  auto section = TakeInventory({}, world).sections[rollout::kWriteSection];
+  return section.error.empty() &&
+         std::ranges::all_of(rollout.problems(), [&section](const auto& one) {
+           return section.objects[one.write_target()].empty();
+         });
+}
+
 }  // namespace
 
 void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const jobs::Look& seen) {
@@ -40,13 +55,20 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   known.dashboards_faults = rollout::FindDashboardsFaults(cluster.spec, world);
   if (!seen.version().empty())
     known.dashboards = rollout::FindDashboardsMismatches(cluster.spec, world);
-  if (known.filled_at.empty() || seen.health().empty()) return;
+  if (seen.health().empty() || known.rollouts.empty()) return;
+  const pb::Rollout last = known.rollouts.front();
+  const bool may_be_empty = !known.filled_at.empty(),
+             may_refuse_writes = known.writable_after != last.id();
   lock.unlock();
   const auto api = parts_.cluster_api(cluster.spec);
-  const std::optional<bool> is_empty = api.ok() ? (*api)->IsEmpty() : std::nullopt;
+  if (!api.ok()) return;
+  const std::optional<bool> is_empty = may_be_empty ? (*api)->IsEmpty() : std::nullopt;
+  const bool is_writable = may_refuse_writes && TakesWritesAgain(**api, last);
   lock.lock();
-  if (is_empty.has_value() && is_current())
-    state_.clusters.at(cluster.spec.name).is_empty = *is_empty;
+  if (!is_current()) return;
+  attention::Cluster& still = state_.clusters.at(cluster.spec.name);
+  still.is_empty = is_empty.value_or(still.is_empty);
+  if (is_writable) still.writable_after = last.id();
 }
 
 void AttentionMonitor::StartHealthChecks(jobs::ClusterLooks& looks, Millis interval) {

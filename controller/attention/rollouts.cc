@@ -193,11 +193,14 @@ void AddPendingUndo(const pb::Rollout& rollout, bool rests, Time now, Result* re
           result);
 }
 
-void AddStackProblems(const State& state, const pb::Rollout& rollout, Result* result) {
+void AddStackProblems(const State& state, const Cluster& cluster, const pb::Rollout& rollout,
+                      Result* result) {
   std::vector<std::string> reasons;
   for (const pb::StackProblem& problem : rollout.problems()) {
     // Those have an item of their own.
-    if (!problem.of_writes()) reasons.push_back(problem.text());
+    if (problem.of_writes()) continue;
+    if (!problem.has_write_target() || cluster.writable_after != rollout.id())
+      reasons.push_back(problem.text());
   }
   if (reasons.empty()) return;
   const ItemText text = TextOf(rollout, " stack", "has left a problem", Joined(reasons, "; "));
@@ -244,7 +247,7 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
     AddLongRestriction(cluster, rollout, state.now, result);
   }
   if (!cluster.unfinished_restore || cluster.unfinished_restore->rollback != rollout.id())
-    AddStackProblems(state, rollout, result);
+    AddStackProblems(state, cluster, rollout, result);
   AddPendingUndo(rollout, paused || rollout.has_ended_at(), state.now, result);
   for (int i = first; i < result->list.items_size(); ++i) {
     pb::AttentionItem& item = *result->list.mutable_items(i);

@@ -80,6 +80,8 @@ struct Cluster {
   std::set<std::string> tried_versions;     // the targets of its rollouts
   // The newest patch release that has failed on it or was rolled back, and by which rollout.
   std::string rejected_patch, rejected_by;
+  // The rollout whose aliases and data streams take writes again, after its problems with them.
+  std::string writable_after;
   // At the last health check that saw a version.
   std::string file_downgrade;  // of one of its nodes, in words; empty if there is none
   std::vector<rollout::FileAhead> files_ahead;

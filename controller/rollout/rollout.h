@@ -234,6 +234,7 @@ struct ReturnState {
 struct StackProblem {
   std::string text = {}, command = {};
   std::string host = {}, project = {}, service = {};  // if it is a service that does not run
+  std::string write_target = {};  // if it is one of kWriteSection that refuses writes
 };
 
 struct StackState {

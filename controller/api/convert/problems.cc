@@ -23,6 +23,7 @@ void ProblemsToProto(const rollout::Rollout& rollout, const rollout::UpgradeHist
     control::v1::StackProblem& shown = *out->add_problems();
     shown.set_text(problem.text);
     shown.set_command(problem.command);
+    if (!problem.write_target.empty()) shown.set_write_target(problem.write_target);
     if (problem.service.empty()) continue;
     shown.mutable_service()->set_host(problem.host);
     shown.mutable_service()->set_project(problem.project);

@@ -47,7 +47,11 @@ bool IsAboutHealth(Session& session, const v1::AttentionItem& item, const v1::Cl
       if (item.severity() == v1::SEVERITY_CRITICAL) return true;  // the cluster lacks its data
       // An item about a write block stays after the block has ended.
       const auto rollout = FetchRolloutNow(session, item.rollout_id());
-      return !rollout || std::ranges::any_of(rollout->problems(), &v1::StackProblem::has_service);
+      return !rollout ||
+             std::ranges::any_of(rollout->problems(), [&item](const v1::StackProblem& one) {
+               return one.has_service() ||
+                      (one.has_write_target() && item.reason().contains(one.write_target()));
+             });
     }
     case v1::ATTENTION_KIND_CLUSTER_DASHBOARDS_UNHEALTHY:
     case v1::ATTENTION_KIND_CLUSTER_DASHBOARDS_VERSION:

@@ -313,8 +313,10 @@ void ReportRefusedWrites(Engine& e, const World& world, const Inventory& now) {
     e.r().outcome.push_back("not checked: whether aliases still take writes: " + changes.error);
   for (const std::string& name : changes.changed) {
     if (!before.sections[kWriteSection].objects[name].empty()) continue;
-    e.r().stack.problems.push_back({name + " took writes before the rollout, but not at its end: " +
-                                    now.sections.at(kWriteSection).objects.at(name)});
+    e.r().stack.problems.push_back(
+        {.text = name + " took writes before the rollout, but not at its end: " +
+                 now.sections.at(kWriteSection).objects.at(name),
+         .write_target = name});
   }
 }
 

@@ -187,7 +187,7 @@ DROVER_STORED(rollout::OfflineBackupState, copies_taken_at, copies_outdated, ope
 DROVER_STORED(rollout::VolumeBackups, copies_, operations_, offline_backups_)
 DROVER_STORED(rollout::MembershipChanges, added_nodes, removed_nodes)
 DROVER_STORED(rollout::ReturnState, obstacle, kept, edited_files, repetitions)
-DROVER_STORED(rollout::StackProblem, text, command, host, project, service)
+DROVER_STORED(rollout::StackProblem, text, command, host, project, service, write_target)
 DROVER_STORED(rollout::StackState, started, waiting_since, problems)
 DROVER_STORED(rollout::Prospects, rollback_tier, skip_obstacles)
 DROVER_STORED(rollout::Downtime, from, until)
