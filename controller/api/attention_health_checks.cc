@@ -6,12 +6,15 @@
 #include "controller/api/attention_monitor.h"
 #include "controller/driver/targets.h"
 #include "controller/jobs/file_downgrade.h"
+#include "controller/jobs/leftovers.h"
+#include "controller/rollout/planning/health/watermark.h"
 
 namespace drover::api {
 namespace {
 
 constexpr Millis kSchedulerPeriod{1'000};
 constexpr size_t kMinChecksPerPeriod = 20;
+constexpr Millis kDiskInterval = std::chrono::minutes(5);
 
 // False if the rollout has left no alias or data stream that refuses them.
 bool TakesWritesAgain(opensearch::ClusterApi& api, const pb::Rollout& rollout) {
@@ -26,6 +29,36 @@ bool TakesWritesAgain(opensearch::ClusterApi& api, const pb::Rollout& rollout) {
          std::ranges::all_of(rollout.problems(), [&section](const auto& one) {
            return section.objects[one.write_target()].empty();
          });
+}
+
+std::optional<attention::FillingDisk> FindFillingDisk(const jobs::Parts& parts,
+                                                      opensearch::ClusterApi& api,
+                                                      const std::string& name,
+                                                      const jobs::Look& seen) {
+  const rollout::ClusterObservation cluster =
+      api.ObserveDisks().value_or(rollout::ClusterObservation());
+  const rollout::Watermark low = rollout::ParseWatermark(cluster.low_disk_watermark);
+  std::optional<pb::ListLeftoversResponse> listed;
+  std::optional<attention::FillingDisk> found;
+  for (const pb::ClusterMember& member : seen.members()) {
+    const pb::MemberRef& place = member.member();
+    const rollout::NodeView* node = cluster.NodeNamed(place.name());
+    if (node == nullptr || !node->disk_used_percent ||
+        (*node->disk_used_percent < low.used_percent &&
+         static_cast<double>(node->disk_free_bytes) >= low.free_bytes))
+      continue;
+    if (!listed) jobs::ListLeftovers(parts, name, &listed.emplace()).IgnoreError();
+    for (const pb::Leftover& one : listed->leftovers()) {
+      const bool is_data =
+          one.kind() == pb::LEFTOVER_KIND_COLD_COPY || one.kind() == pb::LEFTOVER_KIND_KEPT_VOLUME;
+      if (is_data && !one.temporary() && !one.missing() && one.host() == place.host() &&
+          one.service() == place.service() &&
+          (!found || one.created_at().seconds() < found->oldest.created_at().seconds()))
+        found = {place.display_name().empty() ? place.name() : place.display_name(),
+                 *node->disk_used_percent, rollout::FloodStageOf(cluster), one};
+    }
+  }
+  return found;
 }
 
 }  // namespace
@@ -59,15 +92,21 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   const pb::Rollout last = known.rollouts.front();
   const bool may_be_empty = !known.filled_at.empty(),
              may_refuse_writes = known.writable_after != last.id();
+  const bool reads_disks =
+      known.filling_disk || std::chrono::abs(world.at - known.disks_read_at) >= kDiskInterval;
+  if (reads_disks) known.disks_read_at = world.at;
   lock.unlock();
   const auto api = parts_.cluster_api(cluster.spec);
   if (!api.ok()) return;
   const std::optional<bool> is_empty = may_be_empty ? (*api)->IsEmpty() : std::nullopt;
   const bool is_writable = may_refuse_writes && TakesWritesAgain(**api, last);
+  const auto disk =
+      reads_disks ? FindFillingDisk(parts_, **api, cluster.spec.name, seen) : std::nullopt;
   lock.lock();
   if (!is_current()) return;
   attention::Cluster& still = state_.clusters.at(cluster.spec.name);
   still.is_empty = is_empty.value_or(still.is_empty);
+  if (reads_disks) still.filling_disk = disk;
   if (is_writable) still.writable_after = last.id();
 }
 

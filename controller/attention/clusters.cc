@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/base/printed_commands.h"
+#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "common/health/node_verdict.h"
 #include "controller/attention/rules.h"
@@ -172,6 +173,27 @@ void AddWriteBlocks(const Cluster& cluster, const Sample& sample, Result* result
   AddItem(pb::ATTENTION_KIND_CLUSTER_WRITES_BLOCKED, pb::SEVERITY_WARNING, text,
           sample.write_blocks_since, result)
       .add_clusters(name);
+}
+
+void AddFillingDisk(const State& state, const Cluster& cluster, Result* result) {
+  if (!cluster.filling_disk) return;
+  const auto& [node, used_percent, flood_stage, oldest] = *cluster.filling_disk;
+  const std::string& name = cluster.spec.name;
+  const ItemText text{
+      "cluster " + name + " disk",
+      name + ": the disk of " + node + " is " + std::to_string(static_cast<int>(used_percent)) +
+          "% full",
+      "OpenSearch refuses writes at its flood stage, " + flood_stage +
+          ". Drover's backups and retained data grow there; this removes the oldest",
+      "drover leftovers remove " +
+          ShellArguments(
+              {oldest.host() + "/" + oldest.project() + "/" + oldest.service(), oldest.name()})};
+  const std::string key = text.subject + " " + oldest.name();
+  if (state.closed.contains(key)) return;
+  auto& item =
+      AddItem(pb::ATTENTION_KIND_CLUSTER_DISK_FILLING, pb::SEVERITY_WARNING, text, Time(), result);
+  item.add_clusters(name);
+  AllowDismissal(key, &item, result);
 }
 
 void AddEmptied(const State& state, const Cluster& cluster, Result* result) {
@@ -371,6 +393,7 @@ void AddClusterItems(const State& state, Result* result) {
   for (const auto& [name, cluster] : state.clusters) {
     AddCluster(state, name, cluster, result);
     AddBlockedRollback(cluster, state.now, result);
+    AddFillingDisk(state, cluster, result);
   }
 }
 

@@ -54,6 +54,13 @@ struct Sample {
   bool refuses_password = false, certificate_is_not_admin = false;
 };
 
+struct FillingDisk {
+  std::string node;
+  double used_percent = 0;
+  std::string flood_stage;
+  pb::Leftover oldest;  // of that node
+};
+
 struct Cluster {
   std::string file;
   rollout::ClusterSpec spec;
@@ -80,6 +87,8 @@ struct Cluster {
   std::set<std::string> tried_versions;     // the targets of its rollouts
   // The newest patch release that has failed on it or was rolled back, and by which rollout.
   std::string rejected_patch, rejected_by;
+  std::optional<FillingDisk> filling_disk;
+  Time disks_read_at{};
   // The rollout whose aliases and data streams take writes again, after its problems with them.
   std::string writable_after;
   // At the last health check that saw a version.

@@ -96,6 +96,10 @@ class ClusterApi {
   // Whether it has no index of its users, if that can be seen. Cheap in a large cluster too.
   virtual std::optional<bool> IsEmpty() { return std::nullopt; }
 
+  // Only the nodes with their disks, and the settings.
+  virtual StatusOr<rollout::ClusterObservation> ObserveDisks() {
+    return rollout::ClusterObservation();
+  }
   // The blocks that a full disk causes, in words; empty if there is none.
   virtual StatusOr<std::string> WriteBlocks() { return std::string(); }
   // For ClusterObservation::rejections. OpenSearch answers this even while it rejects other

@@ -396,6 +396,16 @@ std::optional<bool> ObserveWhetherEmpty(RestClient& client) {
 }
 
 // The IDs are those of OpenSearch's Metadata and IndexMetadata classes.
+StatusOr<rollout::ClusterObservation> ObserveDisks(RestClient& client) {
+  rollout::ClusterObservation cluster;
+  DROVER_ASSIGN_OR_RETURN(cluster.nodes, ObserveNodes(client));
+  DROVER_ASSIGN_OR_RETURN(const nlohmann::json stats, AskJson(client, Questions()[kStats]));
+  AddNodeStats(stats, cluster.nodes);
+  DROVER_ASSIGN_OR_RETURN(const nlohmann::json settings, AskJson(client, Questions()[kSettings]));
+  AddClusterSettings(settings, cluster);
+  return cluster;
+}
+
 StatusOr<std::string> ObserveWriteBlocks(RestClient& client) {
   DROVER_ASSIGN_OR_RETURN(
       const nlohmann::json json,

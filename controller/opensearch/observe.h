@@ -28,6 +28,7 @@ StatusOr<rollout::HealthView> ObserveHealth(RestClient& client);
 StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bool shards);
 
 // See ClusterApi::IsEmpty and WriteBlocks.
+StatusOr<rollout::ClusterObservation> ObserveDisks(RestClient& client);
 std::optional<bool> ObserveWhetherEmpty(RestClient& client);
 StatusOr<std::string> ObserveWriteBlocks(RestClient& client);
 

@@ -101,6 +101,9 @@ class RestClusterApi final : public ClusterApi {
     return WireAnswer{answer.status, std::move(answer.body)};
   }
   std::optional<bool> IsEmpty() override { return ObserveWhetherEmpty(client_); }
+  StatusOr<rollout::ClusterObservation> ObserveDisks() override {
+    return opensearch::ObserveDisks(client_);
+  }
   StatusOr<std::string> WriteBlocks() override { return ObserveWriteBlocks(client_); }
   StatusOr<std::map<std::string, std::string>> Rejections() override {
     return ObserveRejections(client_);

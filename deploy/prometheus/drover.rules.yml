@@ -66,11 +66,11 @@ groups:
           runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverclusterdown
       - alert: DroverClusterDegraded
         expr: >-
-          max without (kind, severity) (drover_attention{kind=~"cluster_node_missing|cluster_node_unhealthy|cluster_node_unlisted|cluster_mixed_versions|cluster_dashboards_version|cluster_dashboards_unhealthy|cluster_file_downgrade|cluster_file_upgrade|cluster_password_refused|cluster_certificate_not_admin|cluster_writes_blocked",severity!="unknown"})
+          max without (kind, severity) (drover_attention{kind=~"cluster_node_missing|cluster_node_unhealthy|cluster_node_unlisted|cluster_mixed_versions|cluster_dashboards_version|cluster_dashboards_unhealthy|cluster_file_downgrade|cluster_file_upgrade|cluster_password_refused|cluster_certificate_not_admin|cluster_writes_blocked|cluster_disk_filling",severity!="unknown"})
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }} has a missing, unhealthy or unlisted node, runs mixed versions or refuses writes"
+          summary: "{{ $labels.cluster }} has a missing, unhealthy or unlisted node, runs mixed versions, has a full disk or refuses writes"
           description: "Run drover cluster show {{ $labels.cluster }}."
           runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverclusterdegraded
       - alert: DroverClusterHeldBack
