@@ -20,7 +20,7 @@ drover_room(drover_cli
     commands/rollouts/repair.cc render/repair.cc local/stopped_project.cc
     commands/clusters/cluster_access.cc commands/clusters/cluster_apply.cc commands/clusters/cluster_now.cc render/verdict.cc
     commands/rollouts/keep_backups.cc commands/campaigns/outdated.cc
-    unattended/failed_rollout.cc unattended/final_health.cc unattended/unattended.cc
+    unattended/failed_rollout.cc unattended/final_health.cc unattended/last_run.cc unattended/unattended.cc
     backup/backup.cc backup/failed_uploads.cc backup/restic.cc backup/restore.cc
     commands/fleet/controller.cc commands/fleet/host_maintenance.cc commands/fleet/token.cc
     local/access_change.cc local/calls.cc local/cluster_file.cc local/hints.cc local/local.cc local/login.cc local/planning.cc

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -420,14 +421,22 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
         "--user and --password-file need a path or --local; in a fleet, set auth in "
         "the cluster file");
   }
-  for (const Status& status :
-       {CheckUsage(options, command), CheckRoot(env, arguments), CheckNotInFleet(env, command)}) {
+  const Status usage = CheckUsage(options, command);
+  // A timer's mistake is the result of its run.
+  for (const Status& status : {command.Has("--unattended") ? OkStatus() : usage,
+                               CheckRoot(env, arguments), CheckNotInFleet(env, command)}) {
     if (!status.ok()) return plain.Fail(status);
   }
   const LocalState state = StateOf(env);
   Mode mode{state, Hints(env, state), command.Has("--strategy"), command.Has("--accept-downtime"),
             command.Has("--from-files")};
   mode.path = command.Path();
+  mode.is_unattended = command.Has("--unattended") && !command.Has("--dry-run");
+  std::error_code ignored;
+  mode.target = !mode.path.empty() ? std::filesystem::weakly_canonical(mode.path, ignored).string()
+                : command.Has("--all")
+                    ? "all clusters"
+                    : command.Positional("CLUSTER") + command.Value("--selector");
   mode.asks_for_password = command.needs().asks_for_password;
   for (const char* name : {"rollback ", "repair "}) {
     if (!mode.path.empty()) mode.hints.KeepPathCommand(name + ShellWord(mode.path));
@@ -437,7 +446,8 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
     if (declared.for_fleet) mode.hints.KeepPathCommand("--local " + name, name);
   }
   bool is_down = false;
-  const StatusOr<Exit> exit = RunLocally(env, options, command, mode, run, &is_down);
+  const StatusOr<Exit> exit =
+      usage.ok() ? RunLocally(env, options, command, mode, run, &is_down) : usage;
   if (exit.ok()) return *exit;
   Session session(env, options, nullptr, &mode);
   if (!command.Has("--unattended")) return session.Fail(exit.status());

@@ -21,6 +21,8 @@ struct Mode {
   std::string path = {};          // as it was typed in place of the cluster's name, if it was
   bool starts_nodes = false;      // an upgrade has found the project stopped
   bool asks_for_password = true;  // see Needs
+  bool is_unattended = false;     // and no dry run
+  std::string target = {};  // the absolute path, or else the cluster or selector that was typed
 };
 
 // The cluster that the argument `typed` means; `mode` may be null.

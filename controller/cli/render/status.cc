@@ -241,6 +241,7 @@ Lines RenderStatus(const StatusData& data, const View& view) {
     Append(out, RenderProtocolMismatches(data.hosts.hosts(), named));
     AppendKeptRehearsals(out, data.hosts);
     AppendRollouts(out, data.rollouts, named);
+    for (const std::string& run : data.last_runs) out.emplace_back(Sanitize(run));
     for (Line& line : out) line = line.Rewritten(named);
     return out;
   }
@@ -269,6 +270,7 @@ Lines RenderStatus(const StatusData& data, const View& view) {
   AppendDrift(out, data.clusters, view);
   AppendKeptRehearsals(out, data.hosts);
   AppendRollouts(out, data.rollouts, view);
+  for (const std::string& run : data.last_runs) out.emplace_back(Sanitize(run));
   AppendCampaigns(out, data.campaigns, view);
   return out;
 }

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "controller/cli/control.h"
 #include "controller/cli/render/line.h"
@@ -25,6 +26,7 @@ struct StatusData {
   bool database_down = false;
   // Single-host mode: its controller and its host are of interest only if they need attention.
   bool is_short = false;
+  std::vector<std::string> last_runs;  // a line for each unattended one
 };
 
 Lines RenderStatus(const StatusData& data, const View& view);

@@ -14,6 +14,7 @@
 #include "controller/cli/render/text.h"
 #include "controller/cli/unattended/failed_rollout.h"
 #include "controller/cli/unattended/final_health.h"
+#include "controller/cli/unattended/last_run.h"
 
 namespace drover::cli {
 namespace {
@@ -168,6 +169,7 @@ Exit ReportFailures(Session& session, const RunFailures& failures) {
     if (&other != &worst) session.Say("also: " + InOneLine(other.why), Tone::kWarn);
   }
   session.Say("failed: " + InOneLine(worst.why), Tone::kBad);
+  RecordRun(session, "failed: " + InOneLine(worst.why));
   return worst.exit;
 }
 
@@ -217,6 +219,7 @@ Exit UpgradeUnattended(Session& session, const SeveralArgs& given) {
   session.Say("ok: " + (args.choice.empty() ? Sanitize(args.cluster) : "every selected cluster") +
                   " is healthy, writable and current",
               Tone::kGood);
+  RecordRun(session, "");
   return Exit::kOk;
 }
 

@@ -9,6 +9,7 @@
 #include "controller/cli/output.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/unattended/last_run.h"
 #include "drover/control/v1/attention.grpc.pb.h"
 
 namespace drover::cli {
@@ -119,6 +120,7 @@ Exit RunStatus(Session& session, const StatusArgs& args) {
   if (!status.ok()) return FailOrShowOutage(session, data, status);
   if (data.attention && !cluster.empty()) KeepItemsOf(cluster, *data.attention);
   if (data.attention) AddFailedUploads(session, data.clusters, *data.attention);
+  AddLastRuns(session, cluster, data);
   status = FetchRecentRollouts(session, cluster, data.rollouts);
   if (!status.ok()) return FailOrShowOutage(session, data, status);
   for (const v1::Rollout& rollout : data.rollouts.rollouts()) {
@@ -138,8 +140,10 @@ Exit RunDismiss(Session& session, const DismissArgs& args) {
   v1::DismissAttentionRequest request;
   request.set_subject(Joined(args.subject, " "));
   v1::DismissAttentionResponse response;
-  if (const auto upload = DismissFailedUpload(session, request.subject())) {
-    *response.mutable_item() = *upload;
+  auto own = DismissFailedUpload(session, request.subject());
+  if (!own) own = DismissFailedRun(session, request.subject());
+  if (own) {
+    *response.mutable_item() = *own;
   } else {
     const grpc::Status status = session.Call(
         *AttentionStub(session), &v1::AttentionService::Stub::DismissAttention, request, response);
