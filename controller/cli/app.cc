@@ -275,6 +275,21 @@ Exit CompleteWords(std::vector<std::string> words, Environment& env) {
   return Exit::kOk;
 }
 
+// What a command does not take falls through to its group, which would ignore it.
+Status CheckNothingFellThrough(const ArgParser& app) {
+  for (const ArgParser* group = app.ParsedSubcommand(); group->ParsedSubcommand() != nullptr;
+       group = group->ParsedSubcommand()) {
+    for (const ArgOption* option : group->Options()) {
+      if (option->count() == 0) continue;
+      return InvalidArgument(
+          "drover " + group->get_name() + " " + app.Innermost().get_name() + " does not take `" +
+          (option->IsPositional() ? option->LastValue() : option->LongNames().front()) +
+          "`; nothing was done");
+    }
+  }
+  return OkStatus();
+}
+
 // `plan -o json` means a format to most people, but would write a file of that name.
 Status CheckOutFile(const std::vector<std::string>& arguments) {
   for (size_t i = 0; i + 1 < arguments.size(); ++i) {
@@ -315,9 +330,19 @@ Exit Run(const std::vector<std::string>& arguments, Environment& env) {
   }
   for (const ArgParser* command : app->Subcommands()) env.commands.insert(command->get_name());
   Session offline(env, options, nullptr);
-  const Status out_file = CheckOutFile(arguments);
-  if (!out_file.ok()) return offline.Fail(out_file);
-  if (selected.local) return selected.run(offline);
+  for (const Status& usage : {CheckNothingFellThrough(*app), CheckOutFile(arguments)}) {
+    if (!usage.ok()) return offline.Fail(usage);
+  }
+  if (selected.local) {
+    // `version` and `completion` use none, but a wrapper may pass them to every command.
+    for (const ArgOption* option : app->Options()) {
+      if (option->count() > 0 && option->TakesValue() &&
+          app->ParsedSubcommand() == &app->Innermost())
+        offline.Say("warning: this command does not use " + option->LongNames().front(),
+                    Tone::kWarn);
+    }
+    return selected.run(offline);
+  }
   if (const auto exit =
           local::RunIfLocal(env, options, *app, selected.needs, arguments, selected.run))
     return *exit;

@@ -69,4 +69,9 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
   return work;
 }
 
+bool IsBusy(Connection& connection, const std::string& cluster) {
+  const auto open = ListOpenWork(connection);
+  return !open.ok() || std::ranges::count(*open, cluster, &OpenWork::cluster) > 0;
+}
+
 }  // namespace drover::cli::local

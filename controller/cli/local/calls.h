@@ -58,6 +58,8 @@ struct OpenWork {
 
 // Campaigns come first.
 StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection);
+// Also if that cannot be listed.
+bool IsBusy(Connection& connection, const std::string& cluster);
 
 }  // namespace drover::cli::local
 

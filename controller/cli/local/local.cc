@@ -134,10 +134,11 @@ class Invocation {
 
 Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
   const std::string path = command.Path();
-  if (!options.address.empty() || !options.context.empty()) {
+  if (!options.address.empty() || !options.context.empty() ||
+      !(options.ca + options.certificate + options.key).empty()) {
     return InvalidArgument((path.empty() ? "--local" : "the path " + path) +
-                           " selects single-host mode, which cannot be combined with --address or "
-                           "--context");
+                           " selects single-host mode, which cannot be combined with --address, "
+                           "--context, --ca, --certificate or --key");
   }
   // A restore may write the file, such as .env.
   if (!command.needs().before && !options.password_file.empty() && options.password_file != "-" &&
@@ -223,11 +224,6 @@ StatusOr<std::optional<ClusterFile>> PrepareNamedCluster(Session& session,
   return std::optional(*file);
 }
 
-bool IsBusy(Session& session, const std::string& cluster) {
-  const auto open = ListOpenWork(session.connection());
-  return !open.ok() || std::ranges::count(*open, cluster, &OpenWork::cluster) > 0;
-}
-
 StatusOr<std::optional<ClusterFile>> PrepareProject(Session& session, const Invocation& command,
                                                     const Inspection& inspection) {
   DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
@@ -235,7 +231,7 @@ StatusOr<std::optional<ClusterFile>> PrepareProject(Session& session, const Invo
                               ? RegisterForRepair(session, inspection)
                               : RegisterProject(session, inspection, command.UsesHistory(),
                                                 command.needs().login != LoginTo::kNever));
-  if (IsBusy(session, file.name)) {
+  if (IsBusy(session.connection(), file.name)) {
     // Its rollout says what to do about nodes that are down.
     if (command.StartsNodes(inspection)) DROVER_RETURN_IF_ERROR(EnsureLogin(session, file, false));
   } else if (const std::string down = inspection.DescribeDown(command.Path());
@@ -347,6 +343,12 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   DROVER_ASSIGN_OR_RETURN(const std::optional<ClusterFile> file,
                           path.empty() ? PrepareNamedCluster(session, command)
                                        : PrepareProject(session, command, inspection));
+  if (!session.has_logged_in() && !(options.user + options.password_file).empty() &&
+      !(file && HasStoredLogin(session, *file)))
+    session.Say(
+        "warning: --user and --password-file were not used: no cluster has asked this command for "
+        "a login, or refused the one that Drover has",
+        Tone::kWarn);
   if (file) {
     DROVER_RETURN_IF_ERROR(GrantCluster(session, *file, command.Value("--image")));
     mode.cluster = file->name;
@@ -357,7 +359,8 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
     if (!path.empty()) command.ReplacePathBy(file->name);
     if (!path.empty() && options.cluster.empty() && options.cluster_file.empty())
       PrintPathForName(command.app(), "", file->name, mode);
-    mode.starts_nodes = command.StartsNodes(inspection) && !IsBusy(session, file->name);
+    mode.starts_nodes =
+        command.StartsNodes(inspection) && !IsBusy(session.connection(), file->name);
     mode.downtime_accepted |= mode.starts_nodes;
     mode.can_snapshot = file->has_repository || file->is_service;
   }

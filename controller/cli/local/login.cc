@@ -190,6 +190,14 @@ std::string PasswordPath(const LocalState& state, const std::string& cluster) {
   return state.Passwords() + "/" + cluster + ".password";
 }
 
+bool HasStoredLogin(Session& session, const ClusterFile& file) {
+  const GlobalOptions& options = session.options();
+  if (!options.user.empty() && options.user != file.username) return false;
+  if (!IsFile(options.password_file)) return options.password_file.empty();
+  const StatusOr<Login> given = LoginFromFile(session, file.username, options.password_file);
+  return given.ok() && ReadFile(file.password_file).value_or("") == given->password + "\n";
+}
+
 bool SkipsLogin(Session& session, const std::string& cluster) {
   const Mode& mode = *session.local();
   return !mode.asks_for_password && session.options().user.empty() &&

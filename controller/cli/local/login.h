@@ -68,6 +68,9 @@ StatusOr<std::string> LogIn(Session& session, const ClusterFile& file, const std
 // For a person's request: the controller sends this password even if it was refused lately.
 void RetryPassword(Session& session, const std::string& password_file);
 
+// Whether --user and --password-file name the login that the cluster file has already.
+bool HasStoredLogin(Session& session, const ClusterFile& file);
+
 }  // namespace drover::cli::local
 
 #endif  // DROVER_CONTROLLER_CLI_LOCAL_LOGIN_H_

@@ -71,9 +71,11 @@ Status EnsureLogin(Session& session, const ClusterFile& file, bool probe) {
   const bool is_ours = file.password_file == path;
   if (!is_ours || IsFile(path)) {
     if (!given && !(probe && file.password_file.empty())) return OkStatus();
-    // A password that works is not replaced, because a rollout may be using it.
+    // A password that works is not replaced while a rollout is using it.
     DROVER_ASSIGN_OR_RETURN(const AccessError refusal, LoginRefusal(session, file.name));
-    if (refusal.text.empty()) return OkStatus();
+    const bool replaces = given && is_ours && !HasStoredLogin(session, file) &&
+                          !IsBusy(session.connection(), file.name);
+    if (refusal.text.empty() && !replaces) return OkStatus();
   }
   return AskForLogin(session, file);
 }

@@ -1,4 +1,9 @@
 // What is wrong with a command line is said before anything is called or asked.
+#include <re2/re2.h>
+
+#include <map>
+#include <sstream>
+
 #include "common/base/files.h"
 #include "tests/unit/cli/fake_control.h"
 
@@ -60,6 +65,63 @@ TEST_F(WrongCommandTest, WhatIsWrongIsSaidBeforeYesIsAskedFor) {
     EXPECT_FALSE(Has(result.err, "add --yes")) << result.err;
   }
   EXPECT_EQ(rollouts_.calls, 0);
+}
+
+// Completion lists the commands, and the help their arguments.
+class EveryCommandTest : public CliTest {
+ protected:
+  void Walk(const std::vector<std::string>& words) {
+    std::vector<std::string> help = words;
+    help.insert(help.begin(), "help");
+    if (words.empty()) help.emplace_back("all");
+    const std::string text = Run(help).out;
+    std::string usage;
+    ASSERT_TRUE(RE2::PartialMatch(text, "Usage: (.*)", &usage)) << text;
+    if (!usage.contains("COMMAND")) return TakesNoFurtherArgument(words, usage);
+    std::vector<std::string> complete = words;
+    complete.insert(complete.begin(), {"__complete", "--"});
+    complete.emplace_back();
+    std::istringstream names(Run(complete).out);
+    for (std::string name; names >> name;) {
+      std::vector<std::string> below = words;
+      below.push_back(name);
+      if (name != "help") Walk(below);
+    }
+  }
+
+  void TakesNoFurtherArgument(std::vector<std::string> words, const std::string& usage) {
+    if (usage.contains("...")) return;
+    ++commands_;
+    std::istringstream parts(usage);
+    for (std::string part; parts >> part;) {
+      if (part != "[OPTIONS]" && RE2::FullMatch(part, R"(\[?[A-Z/]+\]?)"))
+        words.emplace_back("a/b/c");
+    }
+    const std::map<std::string, std::vector<std::string>> required = {
+        {"create", {"--role", "viewer"}}, {"plan", {"--to", "2"}}, {"upgrade", {"--to", "2"}}};
+    words.emplace_back("surplus");
+    for (const auto& [command, options] : required) {
+      if (usage.contains(command == "create" ? "operator create " : " " + command + " "))
+        words.append_range(options);
+    }
+    const Result result = Run(words);
+    EXPECT_EQ(result.exit, Exit::kError) << usage;
+    EXPECT_TRUE(Has(result.err, "surplus") || Has(result.err, "is required"))
+        << usage << ": " << result.err;
+  }
+
+  int commands_ = 0;
+};
+
+TEST_F(EveryCommandTest, RefusesAFurtherArgument) {
+  Walk({});
+  EXPECT_GT(commands_, 45);
+}
+
+TEST_F(WrongCommandTest, AnOptionThatIsNotUsedIsNamed) {
+  EXPECT_TRUE(Has(Run({"leftovers", "remove", "a/b/c", "x", "--cluster", "y"}).err, "--cluster"));
+  EXPECT_TRUE(Has(Run({"version", "--password-file", "x"}).err, "--password-file"));
+  EXPECT_TRUE(Has(Run({"events", "--password-file", "x"}).err, "--password-file"));
 }
 
 }  // namespace
