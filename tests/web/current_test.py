@@ -35,7 +35,7 @@ class CurrentTest(unittest.TestCase):
         if absent := missing():
             self.skipTest(absent)
         self.site = self.enterContext(Deployment(clusters=2))
-        self.site.start_fleet({GATED: "rules: {pause_after: [start, first], min_healthy_time: 0s}"})
+        self.site.start_fleet({GATED: "rules: {pause_after: [start, each], min_healthy_time: 0s}"})
         self.site.configure_web({})
         self.browser = Browser()
         self.addCleanup(self.browser.close)
@@ -92,6 +92,37 @@ class CurrentTest(unittest.TestCase):
         self.see(f"on {TARGET}.", "dialog")
         self.browser.click("Abort")
         self.until("the abort", lambda: self.show(name)["state"] == "ROLLOUT_STATE_ABORTED")
+
+    def test_an_abort_that_named_one_node_does_not_leave_two(self):
+        name = self.site.json("upgrade", GATED, "--to", TARGET, "--yes", "--detach")["id"]
+        self.go(f"rollout/{name}", "No node has been stopped yet")
+        self.site.drover("rollout", "approve", name)
+        self.go(f"rollout/{name}", "1 of 3 nodes done")
+        self.browser.click("Other options")
+        self.browser.click("Abort")
+        self.assertNotIn(" and ", self.browser.text("dialog .effect").split("leaves")[1])
+        self.block("*/GetRollout")
+        self.site.drover("rollout", "approve", name)
+        self.until("the second pause", lambda: (now := self.show(name))["batch"] > 1 and "PAUSED" in now["state"])
+        self.browser.click("Abort")
+        self.see("the consequences have changed", "dialog")
+        self.assertNotIn("abort", self.site.drover("events", "--rollout", name))
+
+    def test_a_request_that_was_sent_offers_no_cancel(self):
+        plan = self.site.json("plan", CLUSTER, "--to", TARGET)["id"]
+        self.go(f"plan/{plan}", "can be started")
+        self.browser.click("Start the upgrade")
+        self.browser.click("Cancel")
+        self.browser.click("Start the upgrade")
+        self.assertNotIn(plan, self.site.drover("rollout", "ls"))
+        self.web.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.web.send_signal, signal.SIGCONT)
+        self.browser.click("Start")
+        self.see("cannot be canceled", "dialog")
+        self.browser.run("document.querySelector('dialog .answers button').click()")
+        self.assertTrue(self.browser.run("return document.querySelector('dialog').open"))
+        self.web.send_signal(signal.SIGCONT)
+        self.see("started by", "main")
 
     def test_other_screens_follow_the_cli(self):
         self.go(f"cluster/{CLUSTER}", "2.17.1")

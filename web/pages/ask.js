@@ -60,11 +60,15 @@ function drawDialog(open, possible) {
       box.close();
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      open.refused = [error.message, ...(error.detail.changes ?? [])].join('\n');
+      open.refused = error.status
+        ? [error.message, ...(error.detail.changes ?? [])].join('\n')
+        : 'No answer has come, so it is not known whether this was done.';
     }
     open.busy = false;
     page.reload();
   };
+  // A request that is under way cannot be called back.
+  box.setAttribute('closedby', open.busy ? 'none' : 'closerequest');
   const acts = possible && question.act;
   const disabled = open.busy || Date.now() - changedAt < READING_TIME;
   const warning = open.refused || (possible && changedAt > 0 && CHANGED);
@@ -86,12 +90,13 @@ function drawDialog(open, possible) {
         (acts
           ? h('p.dim', 'Equivalent command: ', h('code', question.command))
           : command(question.command, 'The web UI cannot do this. Run it in a terminal:')),
+      open.busy && h('p', { role: 'status' }, 'The request was sent, and cannot be canceled.'),
       h('div', { role: 'alert' }, warning && h('p.refused', badge('FAILED', warning))),
       h(
         'div.answers',
         h(
           'button',
-          { type: 'button', autofocus: true, onclick: closeQuestion },
+          { type: 'button', autofocus: true, disabled: open.busy, onclick: closeQuestion },
           acts ? 'Cancel' : 'Close',
         ),
         acts &&

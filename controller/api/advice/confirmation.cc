@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/crypto/crypto.h"
-#include "controller/api/advice/costs.h"
 
 namespace drover::api {
 
@@ -16,10 +15,7 @@ void SetConfirmation(const std::string& consequences, control::v1::Action* actio
 // An approval reads the same at each batch, but is not the same.
 void SetConfirmation(const rollout::Rollout& rollout, control::v1::Action* action) {
   const bool is_paused = rollout.phase == rollout::Phase::kPaused;
-  SetConfirmation(action->kind() == control::v1::ACTION_KIND_ABORT
-                      ? CostOfAbort(rollout, /*names_upgraded=*/false)
-                      : action->text() + (is_paused ? std::to_string(rollout.batch) : ""),
-                  action);
+  SetConfirmation(action->text() + (is_paused ? std::to_string(rollout.batch) : ""), action);
 }
 
 Status CheckConfirmation(const std::string& confirmation,

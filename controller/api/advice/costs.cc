@@ -43,7 +43,7 @@ std::string CostOfRetry(const Rollout& rollout) {
   return "stops " + nodes + " again, and fails unless the cause is fixed";
 }
 
-std::string CostOfAbort(const Rollout& rollout, bool names_upgraded) {
+std::string CostOfAbort(const Rollout& rollout) {
   const rollout::Plan& plan = *rollout.plan;
   const std::string down = NodesThat(rollout, [&plan](const MemberState& node) {
     return node.failure && node.node.stopped() && (plan.request.repair || node.failure->other_data);
@@ -54,9 +54,7 @@ std::string CostOfAbort(const Rollout& rollout, bool names_upgraded) {
                                  : !plan.ChangesImages() && node.failure && node.node.stopped() &&
                                        node.node.renewed();
   });
-  std::string upgraded = NodesThat(rollout, &MemberState::NewImageRan);
-  if (!names_upgraded && !upgraded.empty())
-    upgraded = std::ranges::all_of(rollout.members, &MemberState::NewImageRan) ? "all" : "some";
+  const std::string upgraded = NodesThat(rollout, &MemberState::NewImageRan);
   std::vector<std::string> costs;
   if (!failed.empty()) costs.push_back("repeats the failed start of " + failed);
   if (!upgraded.empty() && plan.ChangesVersion())

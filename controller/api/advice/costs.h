@@ -12,8 +12,7 @@ namespace drover::api {
 inline constexpr char kMayFailAgain[] = "may fail again unless the cause is fixed";
 
 std::string CostOfRetry(const rollout::Rollout& rollout);
-// Without `names_upgraded` it changes only with the first upgraded node, and with the last.
-std::string CostOfAbort(const rollout::Rollout& rollout, bool names_upgraded = true);
+std::string CostOfAbort(const rollout::Rollout& rollout);
 std::string CostOfRollback(const rollout::Rollout& upgrade, rollout::RollbackMethod method);
 std::string CostOfRevert(const rollout::Rollout& rollback);
 

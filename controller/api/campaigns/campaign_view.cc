@@ -113,16 +113,17 @@ void AddWaves(const campaign::Campaign& campaign, pb::Campaign* out) {
   }
 }
 
-// The clusters that a request to the whole campaign approves, or whose failure it accepts.
+// The pauses that a request approves, or the failures that it accepts.
 std::string ClustersAffectedBy(const campaign::Campaign& campaign, const campaign::Asked& asked) {
   using enum campaign::Standing;
-  const bool approves =
-      asked.request == campaign::Request::kApprove && asked.cluster.empty() && !asked.wave;
+  const bool approves = asked.request == campaign::Request::kApprove && !asked.wave;
   if (!approves && asked.request != campaign::Request::kResume) return "";
   std::string names;
   for (const campaign::ClusterState& one : campaign.clusters) {
     const campaign::Standing is = ShownStanding(one);
-    if (approves ? is == kAsking : is == kFailed || is == kUnreachable) names += one.name + " ";
+    if ((approves ? is == kAsking : is == kFailed || is == kUnreachable) &&
+        (asked.cluster.empty() || asked.cluster == one.name))
+      names += one.name + " " + one.plan + " " + std::to_string(one.seen) + " ";
   }
   return names;
 }

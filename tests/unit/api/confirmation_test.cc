@@ -57,10 +57,10 @@ TEST_F(ConfirmationTest, AnAbortWithoutLossIsRefusedOnceANodeIsUpgraded) {
   EXPECT_THAT(served_.coordinator.asked, ::testing::IsEmpty());
 }
 
-TEST_F(ConfirmationTest, ProgressBetweenTheFirstNodeAndTheLastDoesNotOutdateAnAbort) {
+TEST_F(ConfirmationTest, EachUpgradedNodeOutdatesAnAbort) {
   ASSERT_EQ(TestRollout().members.size(), 3U);
-  EXPECT_TRUE(Abort(WithUpgraded(2), AbortOf(WithUpgraded(1))).ok());
-  EXPECT_FALSE(Abort(WithUpgraded(3), AbortOf(WithUpgraded(1))).ok());
+  EXPECT_FALSE(Abort(WithUpgraded(2), AbortOf(WithUpgraded(1))).ok());
+  EXPECT_TRUE(Abort(WithUpgraded(2), AbortOf(WithUpgraded(2))).ok());
 }
 
 TEST_F(ConfirmationTest, ARequestWithoutOneIsCarriedOut) {
@@ -101,7 +101,10 @@ TEST_F(ConfirmationTest, TheResumeOfACampaignAcceptsOnlyTheFailuresThatWereShown
   stopped.clusters[1].standing = campaign::Standing::kDone;
   EXPECT_EQ(resume(), first);
   stopped.clusters[1].standing = campaign::Standing::kFailed;
-  EXPECT_NE(resume(), first);
+  const std::string second = resume();
+  EXPECT_NE(second, first);
+  ++stopped.clusters[1].seen;  // it has failed again
+  EXPECT_NE(resume(), second);
 }
 
 }  // namespace
