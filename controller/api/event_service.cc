@@ -59,12 +59,46 @@ class EventSource final : public jobs::Source<pb::WatchEventsResponse> {
   driver::SubscriptionId subscription_ = 0;
 };
 
+// The store cannot select the fleet's events by their cluster, so a page can be short.
+Status ListBackwards(const jobs::Parts& parts, const pb::ListEventsRequest& request, uint32_t size,
+                     pb::ListEventsResponse* response) {
+  constexpr int kMostReads = 50;
+  const std::string& cluster = request.cluster();
+  uint64_t before = request.before_sequence() == 0 ? UINT64_MAX : request.before_sequence();
+  uint64_t newest = request.since_sequence();
+  bool more = true;
+  for (int reads = 0; more && reads < kMostReads && std::cmp_less(response->events_size(), size);
+       ++reads) {
+    DROVER_ASSIGN_OR_RETURN(const auto records,
+                            parts.rollouts->ListRecordsBackwards(cluster, request.since_sequence(),
+                                                                 before, kEventsMax));
+    for (const store::StoredRecord& record : records) {
+      if (std::cmp_equal(response->events_size(), size)) break;
+      newest = std::max(newest, before = record.sequence);
+      const auto named = record.record.fields.find("cluster");
+      if (cluster.empty() || record.cluster == cluster ||
+          (named != record.record.fields.end() && named->second == cluster))
+        ToProto(record, response->add_events());
+    }
+    more = records.size() == kEventsMax || (!records.empty() && records.back().sequence < before);
+  }
+  std::ranges::reverse(*response->mutable_events());
+  response->set_more(more);
+  response->set_next_sequence(newest);
+  if (more) response->set_previous_sequence(before);
+  return OkStatus();
+}
+
 grpc::Status List(const jobs::Parts& parts, const pb::ListEventsRequest& request,
                   pb::ListEventsResponse* response) {
   const auto rollout = Resolve(parts, request.rollout_id());
   if (!rollout.ok()) return rpc::ToGrpc(rollout.status());
   const uint32_t size =
       request.page_size() == 0 ? kEventsDefault : std::min(request.page_size(), kEventsMax);
+  if (request.has_before_sequence() ? !rollout->empty() : request.has_cluster())
+    return rpc::ToGrpc(InvalidArgument("cluster needs before_sequence, which excludes rollout_id"));
+  if (request.has_before_sequence())
+    return rpc::ToGrpc(ListBackwards(parts, request, size, response));
   auto records = parts.rollouts->ListRecords(*rollout, request.since_sequence(), size + 1);
   if (!records.ok()) return rpc::ToGrpc(records.status());
   response->set_more(records->size() > size);

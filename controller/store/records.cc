@@ -56,6 +56,9 @@ SqlStore::RecordStatements::RecordStatements(Database& db)
                       "AND sequence > ?2 ORDER BY sequence LIMIT ?3"),
       list_of_campaign(db, DROVER_RECORD_COLUMNS
                        "WHERE r.campaign = ?1 AND sequence > ?2 ORDER BY sequence LIMIT ?3"),
+      list_backwards(db, DROVER_RECORD_COLUMNS
+                     "WHERE sequence > ?1 AND sequence < ?2 AND (r.rollout IS NULL OR cluster = ?3 "
+                     "OR ?3 = '') ORDER BY sequence DESC LIMIT ?4"),
       forget(db,
              "DELETE FROM records WHERE at_ms < ?1 AND sequence < ?3 AND sequence IN "
              "(SELECT sequence FROM records WHERE rollout IS NULL AND campaign IS NULL ORDER BY "
@@ -109,6 +112,16 @@ StatusOr<std::vector<StoredRecord>> SqlStore::ListRecords(const RolloutId& rollo
       return ReadRecords(&rows);
     }
     Use rows(records_.list_of_rollout, rollout.str(), Cursor(since), Cursor(limit));
+    return ReadRecords(&rows);
+  });
+}
+
+StatusOr<std::vector<StoredRecord>> SqlStore::ListRecordsBackwards(const std::string& cluster,
+                                                                   uint64_t since, uint64_t before,
+                                                                   size_t limit) {
+  const std::lock_guard lock(mutex_);
+  return database_->Run([&] {
+    Use rows(records_.list_backwards, Cursor(since), Cursor(before), cluster, Cursor(limit));
     return ReadRecords(&rows);
   });
 }

@@ -108,6 +108,13 @@ class RolloutStore {
   // After `since`, oldest first, at most `limit`; of one rollout, or all where `rollout` is empty.
   virtual StatusOr<std::vector<StoredRecord>> ListRecords(const RolloutId& rollout, uint64_t since,
                                                           size_t limit) = 0;
+  // Between the two, newest first. With a cluster, the rollouts of others are left out.
+  virtual StatusOr<std::vector<StoredRecord>> ListRecordsBackwards(const std::string& /*cluster*/,
+                                                                   uint64_t /*since*/,
+                                                                   uint64_t /*before*/,
+                                                                   size_t /*limit*/) {
+    return Unimplemented("this store lists its records only forwards");
+  }
 };
 
 }  // namespace drover::store

@@ -43,6 +43,9 @@ class SqlStore final : public Store {
   StatusOr<std::vector<StoredRecord>> AppendRecords(
       Time at, const std::vector<rollout::Record>& records) override;
   StatusOr<size_t> ForgetRecords(Time before, size_t limit) override;
+  StatusOr<std::vector<StoredRecord>> ListRecordsBackwards(const std::string& cluster,
+                                                           uint64_t since, uint64_t before,
+                                                           size_t limit) override;
   StatusOr<std::vector<StoredRecord>> ListRecords(const RolloutId& rollout, uint64_t since,
                                                   size_t limit) override;
 
@@ -99,7 +102,7 @@ class SqlStore final : public Store {
   };
   struct RecordStatements {
     explicit RecordStatements(Database& db);
-    Statement last, add, list, list_of_rollout, list_of_campaign, forget;
+    Statement last, add, list, list_of_rollout, list_of_campaign, list_backwards, forget;
   };
   struct CampaignStatements {
     explicit CampaignStatements(Database& db);

@@ -136,6 +136,10 @@ class CurrentTest(unittest.TestCase):
         self.go(f"rollout/{self.show(CLUSTER)['id']}", "started by")
         self.browser.click(campaign)
         self.see(f"campaign {campaign}")
+        self.go(f"cluster/{CLUSTER}", TARGET)
+        self.browser.click("Events of this cluster")
+        self.see(CLUSTER, ".events")
+        self.assertNotIn(GATED, self.browser.text(".events"))
         self.go("events?filter=cordoned", "was cordoned")
         self.assertRegex(self.browser.text(".events"), r"was cordoned.* by \w+")
 

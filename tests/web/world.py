@@ -246,6 +246,12 @@ class World:
     def on_ListEvents(self, request):
         since, size = int(request.get("since_sequence", 0)), int(request.get("page_size", 0)) or 200
         events = [event for event in self.all_events(request.get("rollout_id", "")) if event["sequence"] > since]
+        if "before_sequence" in request:
+            before, cluster = int(request["before_sequence"]) or float("inf"), request.get("cluster")
+            events = [event for event in events if event["sequence"] < before and cluster in (None, "", event.get("cluster"))]
+            page = events[-size:]
+            previous = {"previous_sequence": page[0]["sequence"], "more": True} if len(events) > size else {}
+            return {"events": page, "next_sequence": page[-1]["sequence"] if page else since, **previous}
         page = events[:size]
         return {"events": page, "next_sequence": page[-1]["sequence"] if page else since, "more": len(events) > size}
 

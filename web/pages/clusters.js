@@ -25,7 +25,6 @@ import {
   table,
   verdictLine,
   verdictText,
-  withFilter,
 } from './parts.js';
 import { planGoal } from './plan.js';
 import { badge, rank } from './signs.js';
@@ -340,7 +339,7 @@ export function clusterScreen(name) {
               ['pinned to', cluster.stay],
               ['file applied', ago(cluster.applied_at)],
             ]),
-            h('p', h('a', { href: withFilter(link('events'), name) }, 'Events of this cluster')),
+            h('p', h('a', { href: link('events', '', name) }, 'Events of this cluster')),
           ],
   };
 }

@@ -1,12 +1,12 @@
-// What happened: in the fleet, or in one rollout.
+// What happened: in the fleet, in one cluster, or in one rollout.
 import { h } from './dom.js';
-import { more } from './lists.js';
+import { limited, more } from './lists.js';
 import { call, now } from './page.js';
 import { filterLine, fits, link } from './parts.js';
 import { at, moment, person } from './words.js';
 
 const PAGE = 200;
-const MOST = 2000; // kept
+const MOST = 2000; // kept, unless older ones were asked for
 
 /** @param {Api.Event} event */
 const who = (event) => event.member || event.host;
@@ -53,75 +53,64 @@ export const eventList = (events, mixed = true) =>
     ),
   );
 
-/** The newest event's number, as good as known: each rollout has that of its own last one. @param {Api.Rollout[]} rollouts */
-const newest = (rollouts) => Math.max(0, ...rollouts.map((rollout) => Number(rollout.sequence)));
-
-/** @param {string} [rollout] its id; none: all @returns {import('./page.js').Screen} */
-export function eventsScreen(rollout = '') {
+/** @param {string} [rollout] its id @param {string} [cluster] @returns {import('./page.js').Screen} */
+export function eventsScreen(rollout = '', cluster = '') {
   /** Oldest first. @type {Api.Event[]} */
   let events = [];
-  let from = -1; // events after this one were asked for
+  let since_sequence = '0';
+  /** Where older ones go on; empty if there are none. */
+  let previous = '';
+  let most = MOST;
+  const list = limited(MOST, 'events');
 
-  /** @param {number} since @param {number} until */
-  const between = async (since, until) => {
-    const found = [];
-    for (let next = since, cut = true; cut && next < until;) {
-      const page = await call('EventService/ListEvents', {
-        rollout_id: rollout,
-        since_sequence: String(next),
-        page_size: 1000,
-      });
-      found.push(...page.events.filter((event) => Number(event.sequence) <= until));
-      next = Number(page.next_sequence);
-      cut = page.more;
-      found.splice(0, found.length - MOST - 1);
-    }
-    return found;
-  };
+  /** @param {Partial<Api.ListEventsRequest>} range */
+  const read = (range) =>
+    call('EventService/ListEvents', {
+      ...(rollout ? { rollout_id: rollout } : { cluster, before_sequence: '0' }),
+      page_size: rollout ? 1000 : PAGE,
+      ...range,
+    });
   const older = async () => {
-    const since = Math.max(0, from - PAGE);
-    const found = await between(since, from);
-    if (from <= since) return; // clicked twice
-    events = [...found, ...events];
-    from = since;
+    const before_sequence = previous;
+    const found = await read({ before_sequence });
+    if (previous !== before_sequence) return; // clicked twice
+    [events, most] = [[...found.events, ...events], Number.POSITIVE_INFINITY];
+    previous = found.previous_sequence ?? '';
   };
+  const subject = rollout || cluster;
   return {
     title: () => 'Events',
     load: async () => {
-      if (from < 0) {
-        const { rollouts } = await call('RolloutService/ListRollouts', {});
-        from = rollout ? 0 : Math.max(0, newest(rollouts) - PAGE);
+      const isFirst = since_sequence === '0';
+      let found = await read({ since_sequence });
+      let added = found.events;
+      const newest = found.next_sequence;
+      while (found.more && (rollout || !isFirst)) {
+        const before_sequence = found.previous_sequence;
+        found = await read(
+          rollout ? { since_sequence: found.next_sequence } : { since_sequence, before_sequence },
+        );
+        added = rollout ? [...added, ...found.events] : [...found.events, ...added];
       }
-      const added = await between(
-        Number(events.at(-1)?.sequence ?? from),
-        Number.POSITIVE_INFINITY,
-      );
-      events.push(...added);
-      if (added.length > 0 && events.length > MOST)
-        from = Number(events.splice(0, events.length - MOST).at(-1)?.sequence);
+      if (isFirst) previous = found.previous_sequence ?? '';
+      since_sequence = rollout ? found.next_sequence : newest;
+      events = [...events, ...added];
+      if (rollout || events.length <= most) return;
+      events = events.slice(-most);
+      previous = events[0]?.sequence ?? '';
     },
     view: () => [
-      h('header.title', h('h1', rollout ? `Events of ${rollout}` : 'Events')),
+      h('header.title', h('h1', subject ? `Events of ${subject}` : 'Events')),
       filterLine('Filter by cluster, host, node or text'),
-      eventList(
+      list(
         events
-          .filter((event) =>
-            fits(
-              event.cluster,
-              event.host,
-              event.member,
-              event.kind,
-              event.fields.by ?? '',
-              event.fields.cluster ?? '',
-              event.text,
-              event.rollout_id,
-            ),
+          .filter(({ cluster, host, member, kind, fields, text, rollout_id }) =>
+            fits(cluster, host, member, kind, fields.by ?? '', fields.cluster ?? '', text, rollout_id),
           )
           .reverse(),
-        !rollout,
+        (shown) => eventList(shown, !rollout),
       ),
-      from > 0 && more('Older events are not shown or searched.', 'Load older events', older),
-      !events.length && h('p.dim', 'No events.'),
+      previous && more('Older events are not shown or searched.', 'Load older events', older),
     ],
   };
 }
