@@ -19,8 +19,8 @@ bool IsForeign(const rollout::ProjectView& project) {
 
 }  // namespace
 
-void LookAfresh(fleet::Agents& agents, Millis limit, rollout::HostView* host) {
-  if (!host->connected) return;
+bool LookAfresh(fleet::Agents& agents, Millis limit, rollout::HostView* host) {
+  if (!host->connected) return true;
   std::set<std::string> names;
   for (const rollout::ProjectView& project : host->projects) {
     if (!IsForeign(project) && names.size() < kMostProjects) names.insert(project.name);
@@ -42,6 +42,9 @@ void LookAfresh(fleet::Agents& agents, Millis limit, rollout::HostView* host) {
     }
   }
   host->projects = std::move(projects);
+  return names.empty() || std::ranges::any_of(answers, [](const auto& one) {
+           return one.second.status().code() != StatusCode::kDeadlineExceeded;
+         });
 }
 
 }  // namespace drover::jobs

@@ -11,7 +11,8 @@ namespace drover::jobs {
 // Reports come at changes and every half minute, and a project whose folder is gone makes no change
 // that is told. Asks for each project afresh: one that is gone goes, one that does not answer
 // within `limit` stays as it was. Blocks meanwhile; a host that is not connected is left as it is.
-void LookAfresh(fleet::Agents& agents, Millis limit, rollout::HostView* host);
+// False if its agent has answered no question.
+bool LookAfresh(fleet::Agents& agents, Millis limit, rollout::HostView* host);
 
 }  // namespace drover::jobs
 

@@ -5,15 +5,17 @@ import { h } from './dom.js';
 import { drainNote, drainSection, drainWord, undrainButton } from './drain.js';
 import { byName, limited } from './lists.js';
 import { logLink } from './log.js';
+import { observed } from './observed.js';
 import { call, collect, may, now } from './page.js';
 import { ago, command, facts, filterLine, fits, link, section, table } from './parts.js';
 import { badge, rank } from './signs.js';
 import { at, bytes, count, roughly, span, took } from './words.js';
 
 /** @param {Api.Host} host */
-function stateWord({ revoked, connected, engine_error }) {
+function stateWord({ revoked, connected, engine_error, is_silent }) {
   if (revoked) return 'revoked';
   if (!connected) return 'disconnected';
+  if (is_silent) return 'unreachable';
   return engine_error ? 'Docker unreachable' : 'connected';
 }
 
@@ -138,10 +140,13 @@ export function hostScreen(name) {
   let host;
   /** @type {Api.AttentionItem[]} */
   let problems = [];
+  const asked = observed(() => call('FleetService/GetHost', { host: name }), 5);
   return {
     title: () => name,
     load: async () => {
-      host = (await call('FleetService/GetHost', { host: name })).host;
+      host = (await call('FleetService/GetHost', { host: name, as_reported: true })).host;
+      asked.refresh();
+      if (host && asked.value?.host?.is_silent) host.is_silent = true;
       problems = (await loadAttention()).items.filter((item) => item.host === host?.name);
     },
     view: () => {
@@ -160,6 +165,7 @@ export function hostScreen(name) {
           ),
         ),
         problems.length > 0 && attentionList(byCause(problems), []),
+        host.is_silent && h('p', badge('FAILED', 'Its agent does not answer. This is its last report.')),
         host.engine_error && h('p', badge('FAILED', host.engine_error)),
         host.protocol_mismatch && h('p', badge('WARN', host.protocol_mismatch)),
         h('div.actions', host.drain && undrainButton(host.drain), cordon(host)),

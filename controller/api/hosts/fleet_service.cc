@@ -152,7 +152,9 @@ Handler FleetService::GetHost() {
   return Unary<pb::GetHostRequest, pb::GetHostResponse>(
       [this](const Caller&, const auto& question, auto* answer) {
         auto host = parts_.fleet->GetHost(question.host());
-        if (host.ok()) jobs::LookAfresh(*parts_.agents, kLookLimit, &host->view);
+        if (host.ok() && !question.as_reported() &&
+            !jobs::LookAfresh(*parts_.agents, kLookLimit, &host->view))
+          answer->mutable_host()->set_is_silent(true);
         if (host.ok()) OpenDrains(parts_).AddTo(*host, answer->mutable_host());
         return AnswerHost(host, answer);
       });
