@@ -182,12 +182,13 @@ export function clusterScreen(name) {
   let seen = 0;
   /** @type {Api.CheckResult[] | undefined} */
   let checks;
+  let checked = '';
   let busy = '';
   let refused = '';
 
   /** @param {string} what @param {() => Promise<void>} work */
   const during = async (what, work) => {
-    [busy, refused] = [what, ''];
+    [busy, refused, checks] = [what, '', undefined];
     page.draw();
     try {
       await work();
@@ -205,6 +206,7 @@ export function clusterScreen(name) {
     const to_version = String(
       new FormData(/** @type {HTMLFormElement} */ (event.target)).get('version'),
     ).trim();
+    checked = to_version;
     during(what, async () => {
       if (what === 'check')
         checks = (await call('ClusterService/CheckCluster', { name, to_version })).checks;
@@ -319,7 +321,7 @@ export function clusterScreen(name) {
             !cluster.active_rollout &&
               (may('RolloutService/CreatePlan') || may('ClusterService/CheckCluster')) &&
               section('Upgrade or restart', plans()),
-            checks && section('Checks', checkList(checks)),
+            checks && section(checked ? `Checks for ${checked}` : 'Checks', checkList(checks)),
             rollouts.length > 0 &&
               section(
                 'Rollouts',

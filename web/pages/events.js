@@ -3,7 +3,7 @@ import { h } from './dom.js';
 import { limited, more } from './lists.js';
 import { call, now } from './page.js';
 import { filterLine, fits, link } from './parts.js';
-import { at, moment, person } from './words.js';
+import { at, moment, person, withPersons } from './words.js';
 
 const PAGE = 200;
 const MOST = 2000; // kept, unless older ones were asked for
@@ -43,7 +43,7 @@ export const eventList = (events, mixed = true) =>
         h(
           'span',
           !event.text.startsWith(who(event)) && h('b', who(event), ': '),
-          event.text || event.kind,
+          withPersons(event.text) || event.kind,
           event.fields.by &&
             !event.text.includes(event.fields.by) &&
             h('small', ` by ${person(event.fields.by)}`),
@@ -105,7 +105,16 @@ export function eventsScreen(rollout = '', cluster = '') {
       list(
         events
           .filter(({ cluster, host, member, kind, fields, text, rollout_id }) =>
-            fits(cluster, host, member, kind, fields.by ?? '', fields.cluster ?? '', text, rollout_id),
+            fits(
+              cluster,
+              host,
+              member,
+              kind,
+              fields.by ?? '',
+              fields.cluster ?? '',
+              text,
+              rollout_id,
+            ),
           )
           .reverse(),
         (shown) => eventList(shown, !rollout),

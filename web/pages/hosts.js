@@ -165,7 +165,8 @@ export function hostScreen(name) {
           ),
         ),
         problems.length > 0 && attentionList(byCause(problems), []),
-        host.is_silent && h('p', badge('FAILED', 'Its agent does not answer. This is its last report.')),
+        host.is_silent &&
+          h('p', badge('FAILED', 'Its agent does not answer. This is its last report.')),
         host.engine_error && h('p', badge('FAILED', host.engine_error)),
         host.protocol_mismatch && h('p', badge('WARN', host.protocol_mismatch)),
         h('div.actions', host.drain && undrainButton(host.drain), cordon(host)),

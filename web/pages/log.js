@@ -21,8 +21,9 @@ export function logScreen(host, project, service) {
   );
   return {
     title: () => `Log · ${service}`,
-    load: async () => void log.refresh(),
+    load: async () => void (may('FleetService/TailLog') && log.refresh()),
     view: () => {
+      if (!may('FleetService/TailLog')) return h('p.dim', 'Your role cannot read logs.');
       const lines = log.value?.flatMap((part) => part.lines);
       if (!lines) return log.note();
       return [

@@ -90,7 +90,7 @@ async function load() {
   if (current !== visit) return;
   loading = false;
   // A slow controller gets as long a pause as it has worked. A hidden tab only keeps its title true.
-  const took = Date.now() - began;
+  const took = Math.min(Date.now() - began, WARNING_AGE);
   loadAfter(Math.max(took, INTERVAL * (document.hidden ? 60 : page.me ? 1 : 4) - took));
 }
 
@@ -112,6 +112,7 @@ async function open() {
   const link = hash && !hash.startsWith('/') ? hash : '';
   if (link !== code) [signing.refused, signing.spent] = ['', false];
   code = link;
+  if (!code && !page.me) sessionStorage.setItem('wanted', hash.slice(1));
   if (code || !page.me) return loadAfter(4 * INTERVAL);
   // The server was upgraded since this page began.
   version ??= page.me.version;
@@ -122,7 +123,11 @@ async function open() {
   draw();
   // The keyboard and a screen reader go on at what is new.
   document.querySelector('main')?.focus({ preventScroll: true });
-  return load();
+  const top = history.state?.top;
+  await load();
+  if (!top) return;
+  draw();
+  scrollTo(0, top);
 }
 
 const signing = {
@@ -137,7 +142,12 @@ const signing = {
     try {
       const [secret = '', ...then] = code.split('/');
       await signIn(secret);
-      history.replaceState(null, '', `#/${then.join('/')}`);
+      history.replaceState(
+        null,
+        '',
+        `#/${then.join('/') || sessionStorage.getItem('wanted') || ''}`,
+      );
+      sessionStorage.removeItem('wanted');
       signing.refused = '';
       signing.noCookie = !(await whoAmI()) && !page.lost && !page.denied;
     } catch (error) {
@@ -288,6 +298,8 @@ page.draw = () => {
 };
 page.reload = load;
 addEventListener('hashchange', open);
+// For the way back.
+addEventListener('click', () => history.replaceState({ top: scrollY }, ''), true);
 document.addEventListener('visibilitychange', () => loadAfter(0));
 // Waits and ages are counted on.
 setInterval(() => document.hidden || page.draw(), INTERVAL / 2);

@@ -25,27 +25,35 @@ const ROLLBACK_METHODS = {
   3: 'from the snapshot, into a new cluster',
 };
 
+/** Opens an address later, unless the user has left the present screen by then. */
+function opener() {
+  const from = location.hash;
+  return (/** @type {string} */ address) => {
+    if (location.hash === from) location.hash = address;
+  };
+}
+
 /** Makes a plan and shows it. @param {Partial<Api.CreatePlanRequest>} request */
-async function makePlan(request) {
+async function makePlan(request, open = opener()) {
   const { plan } = await call('RolloutService/CreatePlan', request);
-  location.hash = link('plan', plan?.id ?? '');
+  open(link('plan', plan?.id ?? ''));
 }
 
 /** Shows the step that the command line would take. @param {Partial<Api.CreatePlanRequest>} goal */
 export async function planGoal(goal) {
+  const open = opener();
   // The plan reports any error.
   const route = await call('RolloutService/FindRoute', {
     goal: /** @type {Api.CreatePlanRequest} */ (goal),
   }).catch(() => undefined);
-  if (!route) return makePlan(goal);
+  if (!route) return makePlan(goal, open);
   const { step, text, rollout, to_version, image, adopt, choices } = route;
   if (step === 'ROUTE_STEP_PLAN') {
     const instead = to_version && { to_version, image, adopt };
-    return makePlan({ ...goal, ...instead, ...(rollout && { ends: rollout.id }) });
+    return makePlan({ ...goal, ...instead, ...(rollout && { ends: rollout.id }) }, open);
   }
   if (rollout && step !== 'ROUTE_STEP_REPAIR' && step !== 'ROUTE_STEP_DECISION') {
-    location.hash = link('rollout', rollout.id);
-    return;
+    return open(link('rollout', rollout.id));
   }
   const typed = goal.to_version
     ? `drover upgrade ${goal.cluster} --to ${goal.to_version}`
@@ -62,8 +70,9 @@ export async function planGoal(goal) {
  */
 async function again({ request, rollback }, change) {
   if (!rollback) return makePlan(request ?? {});
+  const open = opener();
   const { plan } = await call('RolloutService/RollBackRollout', { ...rollback, ...change });
-  location.hash = plan ? link('plan', plan.id) : link('rollout', rollback.id);
+  open(plan ? link('plan', plan.id) : link('rollout', rollback.id));
 }
 
 /** @param {Api.Plan} plan */
@@ -128,7 +137,7 @@ function snapshotWords(plan) {
   const verified = plan.repository_verified_nodes;
   return `${plan.snapshot} in repository ${plan.own_repository || plan.repository}, ${
     verified
-      ? `verified by ${verified} of ${count(plan.members.length, 'node')}`
+      ? `verified by ${count(verified, 'node')}`
       : 'registered and verified when the rollout starts'
   }`;
 }

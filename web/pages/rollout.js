@@ -20,6 +20,7 @@ import {
   purpose,
   span,
   took,
+  withPersons,
   word,
 } from './words.js';
 
@@ -85,7 +86,7 @@ export function failureText({ step, reason, root_cause }) {
 
 /** The controller's reason, except for pause_after, where it says how far the rollout is. @param {Api.Rollout} rollout */
 export function reasonOf({ reason, holds, batch, members }) {
-  if (!holds.some((hold) => hold.cause === 'PAUSE_CAUSE_RULE')) return reason;
+  if (!holds.some((hold) => hold.cause === 'PAUSE_CAUSE_RULE')) return withPersons(reason);
   const done = members.filter((member) => member.state === 'MEMBER_STATE_DONE').length;
   const reached = batch
     ? `${done} of ${count(members.length, 'node')} done. Check the cluster before you approve.`
@@ -213,7 +214,7 @@ function advice(rollout) {
     rollout.rollback &&
     !rollout.ended_at &&
     !(rollout.returned_to_service && rollout.strategy === 'STRATEGY_FULL') &&
-    h('p.back', rollout.rollback);
+    h('p.back', 'A rollback now: ', rollout.rollback);
   if (stateOf(rollout) === 'PAUSED' && steps.length > 0 && may('RolloutService/ResumeRollout')) {
     const labeled = steps.every(stepLabel);
     const rest = buttons(id, cluster, labeled ? others : actions, false);

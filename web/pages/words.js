@@ -97,6 +97,9 @@ export const waitReason = ({ reason }) =>
 /** The controller calls a user of drover-web "olga by web". @param {string} name */
 export const person = (name) => name.replace(/^(.*) by /, '$1 via ');
 
+/** The same within a sentence. @param {string} text */
+export const withPersons = (text) => text.replace(/\bby (\S+) by /g, 'by $1 via ');
+
 /** @param {string} text */
 export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 

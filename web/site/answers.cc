@@ -36,6 +36,8 @@ Problem OfController(const Controller& controller, const grpc::Status& status) {
   if (status.error_code() == grpc::StatusCode::UNAVAILABLE && !controller.IsUp()) {
     return ToProblem(Unavailable(kControllerUnreachable));
   }
+  if (status.error_message() == "Deadline Exceeded")
+    return ToProblem(grpc::Status(status.error_code(), "the controller has not answered in time"));
   if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED) return ToProblem(status);
   // A 401 would have people sign in again and again.
   return ToProblem(Unavailable("the controller does not accept the certificate of drover-web: " +

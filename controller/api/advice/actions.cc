@@ -117,7 +117,9 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   const bool none_down = (failed.empty() || HasReturned(rollout) || rollout.plan->request.repair) &&
                          !HoldsNodes(rollout);
   offer->Ask({Request::kAbort, "", ""},
-             none_down ? "Ends here." : "Starts stopped nodes, then aborts.", CostOfAbort(rollout));
+             none_down ? "Aborts it; no node is stopped or started."
+                       : "Starts stopped nodes, then aborts.",
+             CostOfAbort(rollout));
   offer->Revert();
   if (!back_first && offer->CanRollBack()) offer->RollBack();
   if (rollout.plan->Reverts() && NewImageRan(rollout) && !failed.empty())

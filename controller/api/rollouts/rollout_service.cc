@@ -207,11 +207,13 @@ void DescribeStart(const jobs::Parts& parts, const rollout::Plan& plan, pb::GetP
   const auto applied = parts.coordinator->AppliedFile(plan.spec.name);
   out->set_start_refusal(Message(driver::MayStart(plan, parts.clock->Now(), &refusal, applied)));
   const auto newest = parts.coordinator->List(plan.spec.name, 1);
-  if (plan.undo || plan.request.takeover || !newest.ok() || newest->empty() ||
-      HasEnded(newest->front().phase))
-    return;
-  out->set_start_refusal("rollout " + newest->front().id.str() +
-                         " of this cluster must finish first");
+  if (!newest.ok() || newest->empty()) return;
+  const rollout::Rollout& last = newest->front();
+  if (last.phase == rollout::Phase::kSucceeded && last.started_at > plan.created_at)
+    out->set_start_refusal("it is out of date: rollout " + last.id.str() +
+                           " has finished since, and the cluster runs " + last.plan->Target());
+  if (!plan.undo && !plan.request.takeover && !HasEnded(last.phase))
+    out->set_start_refusal("rollout " + last.id.str() + " of this cluster must finish first");
 }
 
 grpc::Status NotYet(const std::string& what) { return {grpc::StatusCode::UNIMPLEMENTED, what}; }

@@ -201,7 +201,9 @@ WayBack OfTier(const Rollout& rollout, const ClusterObservation* cluster, int ti
 
 std::string WayBack::ToString() const {
   if (tier == kNoTier) return "none: finish the upgrade (" + because + ")";
-  return drover::RollbackMethod(tier) + ", " + does + ", " + loss +
+  // `loss` is that of --discard-writes.
+  return drover::RollbackMethod(tier) + ", " + does + ", " +
+         (lossy ? "and then the writes since" : loss) +
          (because.empty() ? "" : " (" + because + ")");
 }
 

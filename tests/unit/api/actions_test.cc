@@ -103,7 +103,7 @@ TEST(ActionsTest, WhereARuleAsksItMayBeApproved) {
       Commands(rollout),
       ElementsAre("drover rollout resume 7f3c9a1e   # continues the rollout",
                   "drover rollout approve 7f3c9a1e   # approves it",
-                  "drover rollout abort 7f3c9a1e   # ends here", "drover rollout show 7f3c9a1e"));
+                  "drover rollout abort 7f3c9a1e   # aborts it", "drover rollout show 7f3c9a1e"));
   EXPECT_EQ(ActionsOf(rollout)[1].call(), "RolloutService/ApproveRollout");
 }
 
@@ -118,7 +118,7 @@ TEST(ActionsTest, FitTheState) {
   rollout.phase = Phase::kPaused;
   rollout.reason = "an operator asked for it";
   EXPECT_EQ(Commands(rollout)[0], "drover rollout resume 7f3c9a1e   # continues the rollout");
-  EXPECT_EQ(Commands(rollout)[1], "drover rollout abort 7f3c9a1e   # ends here");
+  EXPECT_EQ(Commands(rollout)[1], "drover rollout abort 7f3c9a1e   # aborts it");
   rollout.phase = Phase::kFailed;
   EXPECT_EQ(Commands(rollout)[0], "drover rollout show 7f3c9a1e");
   EXPECT_EQ(Commands(rollout)[1], "drover events --rollout 7f3c9a1e");

@@ -400,7 +400,7 @@ TEST(FullStopTest, RemembersWhatTheCopiesHold) {
   ASSERT_TRUE(h.rollout().backups.operations());
   EXPECT_EQ(h.rollout().backups.operations()->at("logs"), 100U);
   EXPECT_THAT(h.rollout().rollback, HasSubstr("tier 2"));
-  EXPECT_THAT(h.rollout().rollback, HasSubstr("loses 20 operations"));
+  EXPECT_THAT(h.rollout().rollback, HasSubstr("and then the writes since"));
 }
 
 }  // namespace
