@@ -30,7 +30,8 @@ bool CanSupplyLogin(Session& session, const v1::Rollout& rollout) {
 
 bool RefusesLogin(Session& session, const v1::Rollout& rollout) {
   return IsOfCommand(session, rollout) &&
-         (rollout.changes_security() || rollout.kind() == v1::ROLLOUT_KIND_ROLLBACK) &&
+         (rollout.changes_security() || rollout.repair() ||
+          rollout.kind() == v1::ROLLOUT_KIND_ROLLBACK) &&
          !LoginRefusal(session, rollout.cluster()).value_or(AccessError()).text.empty();
 }
 
