@@ -149,6 +149,7 @@ drover_lab_script(lab_restic_repository lab-all restic_faults_test.py ${PROJECT_
 drover_lab_script(lab_safe_restore lab-all safe_restore_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_serving lab-all serving_test.py ${PROJECT_BINARY_DIR}/bin LongTest)
 drover_lab_script(lab_safe_defaults lab-all safe_defaults_test.py ${PROJECT_BINARY_DIR}/bin OneHostTest)
+drover_lab_script(lab_safe_files lab-all safe_defaults_test.py ${PROJECT_BINARY_DIR}/bin LongFilesTest)
 drover_lab_script(lab_silent_host lab-all safe_defaults_test.py ${PROJECT_BINARY_DIR}/bin ThreeHostsTest)
 drover_lab_script(lab_dashboards lab-all dashboards_test.py ${PROJECT_BINARY_DIR}/bin LongTest)
 drover_lab_script(lab_released_state lab-all released_state_test.py ${PROJECT_BINARY_DIR}/bin)

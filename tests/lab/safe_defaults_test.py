@@ -13,15 +13,16 @@ from drover_lab.shell import exclusive, repeating, wait_until, write_file
 from drover_lab.three_nodes import NAME, place
 from health_test import UPGRADE as ROLLING_UPGRADE
 from health_test import HealthCase
-from safeguards_test import node
+from safeguards_test import HOME, node
 from serving_test import SINGLE, ServingCase
-from single_host_test import NEW, OLD, UPGRADE
+from single_host_test import HOST, NEW, OLD, UPGRADE
 
 PROBLEMS = 10
-MAJOR = "3.8.0"
+OLDER, MAJOR = "2.17.1", "3.8.0"
 # They are valid only together.
 TRANSIENT = {"cluster.routing.allocation.disk.watermark.low": "300mb", "cluster.routing.allocation.disk.watermark.high": "200mb",
-             "cluster.routing.allocation.disk.watermark.flood_stage": "100mb", "cluster.max_shards_per_node": "2000"}
+             "cluster.routing.allocation.disk.watermark.flood_stage": "100mb", "cluster.max_shards_per_node": "2000",
+             "action.auto_create_index": "false"}
 
 
 class OneHostTest(ServingCase):
@@ -32,6 +33,7 @@ class OneHostTest(ServingCase):
         self.start(node("opensearch", images.reference(OLD), SINGLE))
         self.seed()
         self.call("PUT", "/_cluster/settings", {"transient": TRANSIENT})
+        self.call("PUT", "/logs")
         self.call("PUT", "/p_1", {"aliases": {"pages": {}}})
         self.call("PUT", "/_index_template/events", {"index_patterns": ["events"], "data_stream": {}})
         self.call("PUT", "/_data_stream/events")
@@ -74,6 +76,73 @@ class OneHostTest(ServingCase):
                   f"stays on Dashboards {OLD}", status=PROBLEMS)
 
 
+class LongFilesTest(ServingCase):
+    def test_an_edit_of_a_mounted_file_is_deployed(self):
+        file = self.directory / "opensearch.yml"
+        write_file(file, "network.host: 0.0.0.0\n")
+        mount = f"      - ./opensearch.yml:{HOME}/config/opensearch.yml\n"
+        self.start(node("opensearch", images.reference(OLD), SINGLE).replace("    volumes:\n", "    volumes:\n" + mount))
+        self.seed()
+        write_file(file, "network.host: 0.0.0.0\nnode.attr.rack: r1\n")
+        deploy = ("upgrade", ".", "--from-files", "--yes", "--accept-downtime")
+        self.says(deploy, status=0)
+        self.assertIn("r1", str(self.call("GET", "/_nodes?filter_path=nodes.*.attributes")))
+        container = self.containers()["opensearch"]["Id"]
+        self.says(deploy, status=0)
+        self.assertEqual(self.containers()["opensearch"]["Id"], container)
+
+    def test_short_tags_a_shipper_and_a_wildcard_field(self):
+        old, new = images.reference("2.19", "short/opensearch"), images.reference("3.8", "short/opensearch")
+        for version, tag in ((NEW, old), (MAJOR, new)):
+            for command in (["pull", images.reference(version)], ["tag", images.reference(version), tag], ["push", tag]):
+                hosts.docker(HOST, *command)
+        shipper = (f"  shipper:\n    image: {images.reference(OLD)}\n    entrypoint: [sleep, infinity]\n    init: true\n"
+                   "    network_mode: service:opensearch\n")
+        self.start(node("opensearch", old, SINGLE) + shipper)
+        self.seed()
+        self.call("PUT", "/codes", {"mappings": {"properties": {"item": {"properties": {"code": {"type": "wildcard"}}}}}})
+        self.call("PUT", "/codes/_doc/1?refresh", {"item": {"code": "K-2041"}})
+        upgrade = ("upgrade", ".", "--to", "3.8", "--yes", "--accept-downtime")
+        self.says(upgrade, "codes has a wildcard field", "POST codes/_update_by_query", status=2)
+        self.says((*upgrade, "--waive", "P11", "--reason", "rewritten"), "also recreates shipper", "was recreated", status=0)
+        self.assertEqual(self.containers()["opensearch"]["Config"]["Image"], new)
+        found = "/codes/_count?q=item.code:K*"
+        self.assertEqual(self.call("GET", found)["count"], 0)
+        self.call("POST", "/codes/_update_by_query?conflicts=proceed&refresh")
+        self.assertEqual(self.call("GET", found)["count"], 1)
+        container = self.containers()["opensearch"]["Id"]
+        self.says(upgrade, status=0)
+        self.assertEqual(self.containers()["opensearch"]["Id"], container)
+
+    def test_a_built_dashboards_is_named_by_a_rollback(self):
+        def build_on(version):
+            write_file(self.directory / "ui/Dockerfile", f"FROM {images.reference(version, companion.REPOSITORY)}\n")
+        build_on(OLDER)
+        built = dashboards().replace(f"image: {images.reference(OLD, companion.REPOSITORY)}", "build: ./ui")
+        self.start(node("opensearch", images.reference(OLDER), SINGLE) + built)
+        self.seed()
+        self.says(UPGRADE, "dashboards on localhost stays on")
+        build_on(NEW)
+        self.shell(*self.compose, "up", "-d", "--build", "--no-deps", "dashboards")
+        self.says(("rollback", ".", "--yes"), "dashboards on localhost stays on", "--build dashboards", status=PROBLEMS)
+
+    def test_status_has_the_last_night_and_a_filling_disk(self):
+        self.start(node("opensearch", images.reference(OLD), SINGLE))
+        self.seed()
+        self.says(UPGRADE, status=0)
+        night = ("upgrade", ".", "--to", NEW, "--unattended", "--accept-downtime")
+        self.says((*night, "--password-file", "missing"), status=1)
+        self.says(("status", ".", "--exit-code"), "last unattended run", "missing does not exist", status=PROBLEMS)
+        self.says(night, status=0)
+        self.says(("status", ".", "--exit-code"), ": ok, ", status=0)
+        marks = {f"cluster.routing.allocation.disk.watermark.{name}": value
+                 for name, value in (("low", "1%"), ("high", "99%"), ("flood_stage", "99%"))}
+        self.call("PUT", "/_cluster/settings", {"persistent": marks})
+        wait_until("the item", lambda: "% full" in self.drover("status", ".").stdout, 400, every=15)
+        self.type_hint(self.drover("status", ".").stdout, r"leftovers remove \S+ \S+", "--yes")
+        self.says(("status", ".", "--exit-code"), status=0)
+
+
 class ThreeHostsTest(HealthCase):
     def test_status_names_a_silent_host(self):
         self.start()
@@ -96,6 +165,6 @@ if __name__ == "__main__":
         sys.exit(77)
     with exclusive():
         hosts.bring_up(3, "h2")
-        images.ensure([OLD, NEW, MAJOR])
-        companion.ensure([OLD, NEW])
+        images.ensure([OLDER, OLD, NEW, MAJOR])
+        companion.ensure([OLDER, OLD, NEW])
     unittest.main(warnings="ignore")

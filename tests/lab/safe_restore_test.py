@@ -2,6 +2,7 @@
 """Restores and reindexes that neither lose nor show data. Usage: safe_restore_test.py BIN [TEST...]"""
 
 import json
+import contextlib
 import re
 import shutil
 import subprocess
@@ -96,6 +97,8 @@ class LongIsmTest(SecuredCase):
         self.register()
         wait_until("the job to run again", lambda: self.call("GET", "/_snapshot/nightly/_all")["snapshots"], 60)
         (self.shared / "armed").unlink()
+        self.ends(1, [*BACKUP, *self.options, *self.password], "this is a copy", "No node was stopped")
+        self.ends(0, [*BACKUP, *self.options, *self.password, "--original-is-gone"], "Uploaded")
 
 
 class LongSecurityIndexTest(SecuredCase):
@@ -103,9 +106,21 @@ class LongSecurityIndexTest(SecuredCase):
         self.up(images.reference("1.3.20"))
         self.await_cluster()
         self.call("PUT", f"/{SECURITY_INDEX}", {"settings": {"auto_expand_replicas": "0-all"}})
+        self.call("PUT", "/people/_doc/1?refresh", {"name": "a", "salary": 7})
         self.up(images.reference(OLD, distribution.REPOSITORY))
         self.await_security()
-        self.call("PUT", f"/_plugins/_security/api/internalusers/{USER[0]}", {"password": USER[1], "backend_roles": ["readall"]})
+        api, everything = "/_plugins/_security/api", {"index_patterns": ["*"], "allowed_actions": ["*"]}
+        for name, limit in (("fls", {"fls": ["~salary"]}), ("masked", {"masked_fields": ["name"]})):
+            self.call("PUT", f"{api}/roles/{name}", {"cluster_permissions": ["*"], "index_permissions": [everything | limit]})
+            self.call("PUT", f"{api}/internalusers/{name}", {"password": USER[1], "opendistro_security_roles": [name]})
+            write_file(self.files / "limited", USER[1])
+            self.ends(1, ["index", "reindex", ".", "people", "--yes", "--user", name, "--password-file", str(self.files / "limited")],
+                      "does not see all of people")
+        self.ends(0, ["index", "reindex", ".", "people", "--yes", "--user", "admin", *self.password])
+        self.assertEqual(self.call("GET", "/people/_source/1"), {"name": "a", "salary": 7})
+        self.call("PUT", f"{api}/roles/writer", {"cluster_permissions": ["cluster_composite_ops"],
+                                                 "index_permissions": [everything | {"allowed_actions": ["crud"]}]})
+        self.call("PUT", f"{api}/internalusers/{USER[0]}", {"password": USER[1], "opendistro_security_roles": ["writer"]})
         self.ends(0, ["index", "ls", ".", *self.password])
         [generated] = Path(self.state / "clusters").glob("*.yaml")
         admin = f"client_certificate: {self.files}/kirk.pem, client_key: {self.files}/kirk-key.pem"
@@ -120,12 +135,18 @@ class LongSecurityIndexTest(SecuredCase):
                     documents += len(reader.call("GET", f"/drover-reindex-{SECURITY_INDEX}/_search")["hits"]["hits"])
                 except HttpError as refusal:
                     refusals += "index read (api)" in str(refusal)
+                    if "index read (api)" in str(refusal):
+                        with contextlib.suppress(HttpError):
+                            update = f"/drover-reindex-{SECURITY_INDEX}/_update/internalusers?_source=true"
+                            documents += "get" in reader.call("POST", update, {"doc": {}})
             self.assertEqual(command.returncode, 0, command.stdout.read())
         self.assertEqual(documents, 0)
         self.assertGreater(refusals, 0)
         index = self.call("GET", f"/{SECURITY_INDEX}/_settings")[SECURITY_INDEX]["settings"]["index"]
         self.assertIn("resize", index)
         self.assertNotIn("blocks", index)
+        self.shell(*self.compose, "restart")
+        self.await_cluster()
         self.assertIn(USER[0], self.call("GET", "/_plugins/_security/api/internalusers"))
 
 
