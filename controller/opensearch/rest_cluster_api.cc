@@ -9,6 +9,7 @@
 
 #include "controller/opensearch/cluster_api.h"
 #include "controller/opensearch/contents.h"
+#include "controller/opensearch/health_path.h"
 #include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/inspect.h"
 #include "controller/opensearch/no_home.h"
@@ -58,16 +59,6 @@ std::string SnapshotPath(const std::string& repository, const std::string& name)
 
 bool ReasonHas(const RestAnswer& answer, const char* part) {
   return FailureReason(answer).find(part) != std::string::npos;
-}
-
-std::string HealthPath(const rollout::HealthCondition& condition, Millis timeout) {
-  std::string path =
-      "/_cluster/health?wait_for_events=languid&timeout=" + std::to_string(timeout.count()) + "ms";
-  if (condition.nodes) path += "&wait_for_nodes=" + std::to_string(*condition.nodes);
-  if (!condition.status.empty()) path += "&wait_for_status=" + Escape(condition.status);
-  if (condition.no_initializing_shards) path += "&wait_for_no_initializing_shards=true";
-  if (condition.no_relocating_shards) path += "&wait_for_no_relocating_shards=true";
-  return path;
 }
 
 class RestClusterApi final : public ClusterApi {
