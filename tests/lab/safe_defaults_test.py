@@ -116,7 +116,8 @@ class LongFilesTest(ServingCase):
 
     def test_a_built_dashboards_is_named_by_a_rollback(self):
         def build_on(version):
-            write_file(self.directory / "ui/Dockerfile", f"FROM {images.reference(version, companion.REPOSITORY)}\n")
+            image = images.reference(version, companion.REPOSITORY)
+            write_file(self.directory / "ui/Dockerfile", f"FROM {image}\nLABEL org.label-schema.version={version}\n")
         build_on(OLDER)
         built = dashboards().replace(f"image: {images.reference(OLD, companion.REPOSITORY)}", "build: ./ui")
         self.start(node("opensearch", images.reference(OLDER), SINGLE) + built)

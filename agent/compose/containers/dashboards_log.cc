@@ -49,7 +49,7 @@ health::DashboardsRun DescribeDashboards(Engine* engine, const ContainerDetail& 
                                          const ProbeResult& answer) {
   health::DashboardsRun run{answer.status_code, answer.red.has_value(), answer.red.value_or("")};
   if (const auto label = container.labels.find("org.label-schema.version");
-      !run.IsReady() && label != container.labels.end())
+      label != container.labels.end())
     RE2::FullMatch(label->second, R"((\d+\.\d+\.\d+))", &run.version);
   if (!run.IsReady() && !run.red) {
     // The runs of a restart policy belong to one start, and may have left the cause.
