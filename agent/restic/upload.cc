@@ -274,7 +274,7 @@ Status CheckIsOriginal(const Task& task, const std::vector<Snapshot>& all,
   return FailedPrecondition(
       "this is a copy of the cluster on " + last->host +
       ", whose restores would then take the copy's backup. Use another repository. If that cluster "
-      "is gone for good, run drover backup once with --original-is-gone");
+      "is gone for good, repeat the backup with --original-is-gone");
 }
 
 StatusOr<json> Upload(const Task& task) {
