@@ -13,7 +13,7 @@ BIN = Path(sys.argv.pop(1)).resolve()
 GUIDES = [ROOT / "README.md", *sorted(ROOT.glob("docs/getting-started/*.md")), *sorted(ROOT.glob("docs/how-to/*.md"))]
 COMMAND_LINE = re.compile(r"^\s*(?:\$ )?(?:sudo )?(?:[A-Z_]+=\S+ )*drover ([a-z-].*)", re.MULTILINE)
 # An unknown context ends a command after parsing, before it has any effect.
-PARSED = re.compile(r"error: (no context `unknown`|(--local|the path \S+) selects single-host mode)")
+PARSED = re.compile(r"(error|failed): (no context `unknown`|(--local|the path \S+) selects single-host mode)")
 
 
 def command_lines(page):

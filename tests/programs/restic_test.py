@@ -51,17 +51,17 @@ class ResticTest(SingleHostCase):
         self.write("snapshot/drover.json", json.dumps({"format": 1, "backup": BACKUP, "nodes": {"search": node},
                                                        "mounts": {"search": {CONFIG: "/srv/shop/node.yml"}}}))
 
-    def warnings_of(self, step):
+    def warnings_of(self, step, exit_code=0):
         request = {"step": step, "backup": BACKUP, "directory": str(self.project), "snapshot": "", "keep_files": False, "policy": "",
                    "program": f"{self.home}/bin/restic", "variables": {}, "scratch": f"{self.home}/scratch",
                    "used_marker": f"{self.home}/used"}
         done = subprocess.run([BIN / "drover-agent", "restic", self.home / "files"], input=json.dumps(request), capture_output=True,
                               text=True, timeout=120, env=self.variables, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return "".join(json.loads(line).get("warning", "") for line in done.stdout.splitlines())
+        self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
+        return "".join(json.loads(line).get("error" if exit_code else "warning", "") for line in done.stdout.splitlines())
 
-    def test_a_first_upload_warns_of_another_host_with_the_same_cluster(self):
-        self.assertIn("from elsewhere. If the cluster still runs there", self.warnings_of("upload"))
+    def test_a_first_upload_is_refused_if_another_host_has_the_same_cluster(self):
+        self.assertIn("a copy of the cluster on elsewhere", self.warnings_of("upload", exit_code=1))
         self.save_snapshot(host=socket.gethostname())
         self.assertEqual(self.warnings_of("upload"), "")
 

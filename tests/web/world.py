@@ -248,7 +248,9 @@ class World:
         events = [event for event in self.all_events(request.get("rollout_id", "")) if event["sequence"] > since]
         if "before_sequence" in request:
             before, cluster = int(request["before_sequence"]) or float("inf"), request.get("cluster")
-            events = [event for event in events if event["sequence"] < before and cluster in (None, "", event.get("cluster"))]
+            events = [
+                event for event in events if event["sequence"] < before and cluster in (None, "", event.get("cluster"))
+            ]
             page = events[-size:]
             previous = {"previous_sequence": page[0]["sequence"], "more": True} if len(events) > size else {}
             return {"events": page, "next_sequence": page[-1]["sequence"] if page else since, **previous}

@@ -67,7 +67,8 @@ TEST_F(LeftToOwnerTest, ABuiltDashboardsIsNamedWithItsRebuild) {
 }
 
 TEST_F(LeftToOwnerTest, ThePlanNamesAServiceInTheNetworkOfANode) {
-  const std::string node = Project().services.front().container->id = "c0ffee";
+  const std::string node =
+      upgrade.Now().KnownService(upgrade.rollout().plan->members.front())->container->id;
   ServiceView& shipper = Project().services.emplace_back();
   shipper.name = "shipper";
   shipper.container.emplace().state = "running";
