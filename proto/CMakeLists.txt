@@ -33,6 +33,7 @@ drover_proto_library(drover_agent_proto GRPC PROTOS
   drover/agent/v1/gateway.proto
   drover/agent/v1/host.proto
   drover/agent/v1/kept_rehearsal.proto
+  drover/agent/v1/path_fault.proto
   drover/agent/v1/operation.proto
   drover/agent/v1/rehearsal.proto
   drover/agent/v1/trial.proto)
