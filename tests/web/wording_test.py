@@ -84,7 +84,7 @@ class WordingTest(PageTest):
         self.go("cluster/logs")
         self.browser.click("Events of this cluster")
         self.browser.see("Events", "h1")
-        self.assertEqual("#/events?filter=logs", self.address())
+        self.assertEqual("#/events//logs", self.address())
 
     def test_a_campaign_shows_the_hop(self):
         for cluster in self.world.campaigns[0]["clusters"]:
