@@ -298,7 +298,7 @@ page.draw = () => {
 };
 page.reload = load;
 addEventListener('hashchange', open);
-// For the way back.
+// The Back button restores this scroll position.
 addEventListener('click', () => history.replaceState({ top: scrollY }, ''), true);
 document.addEventListener('visibilitychange', () => loadAfter(0));
 // Waits and ages are counted on.
