@@ -14,7 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/notify.h"
 #include "common/base/time.h"
-#include "common/rpc/addresses.h"
+#include "common/base/words.h"
 #include "common/rpc/set_up.h"
 #include "web/bridge/calls.h"
 #include "web/bridge/connect.h"
@@ -142,7 +142,7 @@ IdentityPaths IdentityOf(const Config& config) {
 void KeepRenewing(const Config& config, Controller& controller, Executor& timer,
                   const Status& last) {
   // gRPC resolves a single name again by itself, but not those of a list.
-  if (rpc::SplitAddresses(config.controller).size() > 1 && !controller.IsUp()) {
+  if (SplitList(config.controller).size() > 1 && !controller.IsUp()) {
     const auto channel = Connect(config.controller, CurrentIdentity(IdentityOf(config)));
     if (channel.ok()) controller.Reconnect(*channel);
   }

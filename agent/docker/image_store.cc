@@ -3,7 +3,7 @@
 #include <re2/re2.h>
 #include <algorithm>
 
-#include <sstream>
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -13,8 +13,8 @@ constexpr char kDefaultRoot[] = "/var/lib/containerd";
 // `root = "…"` of a TOML file, above its first table.
 std::string RootIn(const std::string& config) {
   static const RE2 entry("\\s*root\\s*=\\s*[\"']([^\"']+)[\"'].*", RE2::Latin1);
-  std::istringstream lines(config);
-  for (std::string line; std::getline(lines, line) && line.rfind('[', 0) != 0;) {
+  for (const std::string& line : SplitLines(config)) {
+    if (line.starts_with('[')) break;
     if (std::string root; RE2::FullMatch(line, entry, &root)) return root;
   }
   return kDefaultRoot;

@@ -5,14 +5,14 @@
 
 #include "agent/docker/process_tree.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
 
 // See proc_net(5): "0: 0100007F:23F0 00000000:0000 0A …", where 0A is LISTEN.
 void AddListeners(const std::string& table, std::set<uint32_t>* ports) {
-  std::istringstream lines(table);
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitLines(table)) {
     std::string slot, local, remote, state;
     std::istringstream(line) >> slot >> local >> remote >> state;
     const size_t colon = local.find(':');

@@ -6,14 +6,14 @@
 #include <sstream>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
 
 // Engines mount files such as /etc/hostname from a directory that is named after the container.
 bool BelongsTo(const std::string& process, const std::string& id) {
-  std::istringstream lines(ReadFile(process + "/mountinfo").value_or(""));
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitLines(ReadFile(process + "/mountinfo").value_or(""))) {
     std::string skipped, root;
     std::istringstream(line) >> skipped >> skipped >> skipped >> root;
     if (root.find("/" + id + "/") != std::string::npos) return true;

@@ -10,9 +10,9 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <sstream>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -56,9 +56,8 @@ std::vector<RegistryEndpoint> ParseHostsFile(const std::string& text) {
     std::string url, settings;
   };
   std::vector<Table> tables(1);
-  std::istringstream lines(text);
-  for (std::string line, url; std::getline(lines, line);) {
-    if (RE2::PartialMatch(line, R"(^\s*\[host\.["']([^"']+)["']\])", &url))
+  for (const std::string& line : SplitLines(text)) {
+    if (std::string url; RE2::PartialMatch(line, R"(^\s*\[host\.["']([^"']+)["']\])", &url))
       tables.push_back({url, ""});
     RE2::PartialMatch(line, R"(^\s*server\s*=\s*["']([^"']+))", &tables.front().url);
     tables.back().settings += line.substr(0, line.find('#')) + " ";

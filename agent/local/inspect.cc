@@ -26,6 +26,7 @@
 #include "agent/policy/policy.h"
 #include "agent/policy/policy_file.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "common/health/dashboards_image.h"
 
 namespace drover::agent {
@@ -74,8 +75,8 @@ Status CheckEngine(Engine& engine, const std::string& socket, const std::string&
 // HTTP range.
 bool ListensForHttp(int64_t pid, const std::set<int>& ports) {
   for (const char* table : {"/net/tcp", "/net/tcp6"}) {
-    std::istringstream lines(ReadFile("/proc/" + std::to_string(pid) + table).value_or(""));
-    for (std::string line; std::getline(lines, line);) {
+    for (const std::string& line :
+         SplitLines(ReadFile("/proc/" + std::to_string(pid) + table).value_or(""))) {
       std::string number, local, remote, state;
       std::istringstream(line) >> number >> local >> remote >> state;
       const long port = std::strtol(local.c_str() + (local.find(':') + 1), nullptr, 16);

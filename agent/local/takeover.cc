@@ -9,6 +9,7 @@
 
 #include "agent/policy/policy.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -29,13 +30,6 @@ std::vector<path> EntriesBelow(const path& directory, int depth) {
   }
   std::ranges::sort(entries);
   return entries;
-}
-
-std::string ReplaceText(std::string text, const std::string& from, const std::string& to) {
-  for (size_t at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size())) {
-    text.replace(at, from.size(), to);
-  }
-  return text;
 }
 
 }  // namespace
@@ -89,8 +83,8 @@ std::string DescribeTakeover(const LocalState& state, const std::string& host_na
   for (const path& file : EntriesBelow(state.Clusters(), 1)) {
     if (file.extension() != ".yaml") continue;
     std::string cluster = ReadFile(file).value_or("");
-    cluster = ReplaceText(cluster, std::string("host: ") + kLocalHost, "host: " + host_name);
-    cluster = ReplaceText(cluster, state.Passwords(), "/etc/drover");
+    cluster = Replaced(cluster, std::string("host: ") + kLocalHost, "host: " + host_name);
+    cluster = Replaced(cluster, state.Passwords(), "/etc/drover");
     text += "\nOn the controller's machine, save this as " + file.filename().string() +
             ", create any password_file that it names, and run drover cluster apply " +
             file.filename().string() + ":\n\n" + cluster;

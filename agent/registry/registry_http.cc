@@ -9,7 +9,6 @@
 #include <array>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
-#include <cctype>
 #include <filesystem>
 #include <memory>
 #include <utility>
@@ -17,6 +16,7 @@
 
 #include "common/base/quoting.h"
 #include "common/base/time.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -181,12 +181,8 @@ StatusOr<RegistryResponse> ReadResponse(const RegistryUrl& url, BIO* bio, Deadli
   }
   if (!parser.is_done()) return Unavailable(url.host + " sent no valid HTTP response");
   RegistryResponse response{.status = static_cast<int>(parser.get().result_int())};
-  for (const auto& field : parser.get()) {
-    std::string name(field.name_string());
-    std::ranges::transform(name, name.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    response.headers.emplace(std::move(name), std::string(field.value()));
-  }
+  for (const auto& field : parser.get())
+    response.headers.emplace(Lower(std::string(field.name_string())), std::string(field.value()));
   response.body = std::move(parser.get().body());
   return response;
 }

@@ -13,6 +13,7 @@
 #include "agent/local/node_services.h"
 #include "agent/policy/policy_file.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent::restic {
 namespace {
@@ -249,8 +250,7 @@ StatusOr<ContainerDetail> ContainerOfService(Engine& engine, const std::string& 
 StatusOr<std::string> OutputOf(const StatusOr<CommandResult>& result, const std::string& what) {
   if (!result.ok()) return Annotate(result.status(), what);
   if (result->ok()) return result->out;
-  return FailedPrecondition(what + ": " +
-                            result->err.substr(0, result->err.find_last_not_of('\n') + 1));
+  return FailedPrecondition(what + ": " + Trimmed(result->err));
 }
 
 Status PlanRestore(const Task& task, const json& about, Compose& compose, RestorePlan& plan) {

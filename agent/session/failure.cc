@@ -3,30 +3,28 @@
 namespace drover::agent {
 namespace {
 
-bool Has(const std::string& text, const char* part) { return text.find(part) != std::string::npos; }
-
 // gRPC gives every fault of TCP and TLS the same code; only its text tells them apart.
 std::string ExplainUnavailable(const std::string& text, const std::string& address) {
   const std::string where = "the controller at " + address;
-  if (Has(text, kConnectionLost)) return "lost the connection to " + where;
-  if (Has(text, "backend unhealthy"))
+  if (text.contains(kConnectionLost)) return "lost the connection to " + where;
+  if (text.contains("backend unhealthy"))
     return "none of the controllers at " + address + " leads; drover status lists all controllers";
-  if (Has(text, "stands by")) return where + " does not lead";
-  if (Has(text, "CERTIFICATE_VERIFY_FAILED") || Has(text, "certificate verify failed") ||
-      Has(text, "Hostname Verification") || Has(text, "Peer name")) {
+  if (text.contains("stands by")) return where + " does not lead";
+  if (text.contains("CERTIFICATE_VERIFY_FAILED") || text.contains("certificate verify failed") ||
+      text.contains("Hostname Verification") || text.contains("Peer name")) {
     return where +
            " presents a certificate from another CA: it is not the controller that enrolled this "
            "host, or it was reinstalled. If it was reinstalled, create a token there (drover token "
            "create) and run drover-agent join --force --name HOST on this host";
   }
-  if (Has(text, "Connection refused")) {
+  if (text.contains("Connection refused")) {
     return "nothing listens at " + address + ": is drover-controller running there?";
   }
-  if (Has(text, "DNS resolution") || Has(text, "Domain name not found")) {
+  if (text.contains("DNS resolution") || text.contains("Domain name not found")) {
     return "the name in " + address + " does not resolve: check this host's DNS";
   }
-  if (Has(text, "Socket closed") || Has(text, "handshak") || Has(text, "Handshake") ||
-      Has(text, "Connection reset")) {
+  if (text.contains("Socket closed") || text.contains("handshak") || text.contains("Handshake") ||
+      text.contains("Connection reset")) {
     return where +
            " closed the connection. If this continues, suspect TLS: this host's certificate may "
            "have expired or be from another CA (see drover-agent status), or the clocks differ";

@@ -5,7 +5,6 @@
 
 #include "common/base/files.h"
 #include "common/base/words.h"
-#include "common/rpc/addresses.h"
 
 namespace drover::agent {
 namespace {
@@ -35,7 +34,7 @@ Status Damaged(const std::string& path, const std::string& what) {
 }  // namespace
 
 std::string HostIdentity::Addresses() const {
-  std::vector<std::string> all = rpc::SplitAddresses(controller);
+  std::vector<std::string> all = SplitList(controller);
   for (const std::string& other : controllers) {
     if (std::ranges::find(all, other) == all.end()) all.push_back(other);
   }

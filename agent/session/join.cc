@@ -15,7 +15,6 @@
 #include "common/base/words.h"
 #include "common/crypto/crypto.h"
 #include "common/crypto/join_token.h"
-#include "common/rpc/addresses.h"
 #include "common/rpc/limits.h"
 #include "drover/agent/v1/gateway.grpc.pb.h"
 
@@ -41,7 +40,7 @@ StatusOr<std::string> CompleteAddress(const std::string& text) {
 }
 
 StatusOr<std::string> CompleteAddresses(const std::string& text) {
-  std::vector<std::string> addresses = rpc::SplitAddresses(text);
+  std::vector<std::string> addresses = SplitList(text);
   if (addresses.size() < 2) return CompleteAddress(text);
   for (std::string& address : addresses) {
     DROVER_ASSIGN_OR_RETURN(address, CompleteAddress(address));
@@ -52,7 +51,7 @@ StatusOr<std::string> CompleteAddresses(const std::string& text) {
 // Every controller shows the CA, so the first that answers will do.
 StatusOr<std::string> FetchAuthority(const std::string& addresses, const std::string& digest,
                                      const JoinNetwork& network) {
-  const std::vector<std::string> each = rpc::SplitAddresses(addresses);
+  const std::vector<std::string> each = SplitList(addresses);
   Status failure;
   for (const std::string& address : each) {
     auto authority = network.fetch_authority(
@@ -64,8 +63,8 @@ StatusOr<std::string> FetchAuthority(const std::string& addresses, const std::st
 }
 
 bool ShareAnAddress(const HostIdentity& one, const HostIdentity& other) {
-  const std::vector<std::string> known = rpc::SplitAddresses(one.Addresses());
-  return std::ranges::find_first_of(known, rpc::SplitAddresses(other.Addresses())) != known.end();
+  const std::vector<std::string> known = SplitList(one.Addresses());
+  return std::ranges::find_first_of(known, SplitList(other.Addresses())) != known.end();
 }
 
 // The token may be good for one use, so whatever can fail on this host is tried before it is used.

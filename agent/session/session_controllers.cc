@@ -5,7 +5,7 @@
 
 #include "agent/session/session.h"
 #include "common/base/log.h"
-#include "common/rpc/addresses.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -19,7 +19,7 @@ std::shared_ptr<grpc::Channel> Session::ChannelToLeader(const HostIdentity& iden
   auto channel = std::exchange(kept_channel_, nullptr);
   if (channel == nullptr || identity != kept_identity_) channel = parts_.channels(identity);
   kept_identity_ = identity;
-  if (rpc::SplitAddresses(identity.Addresses()).size() < 2) return channel;
+  if (SplitList(identity.Addresses()).size() < 2) return channel;
   for (Millis waited{0}; waited < kLeaderWait && !Stopping(); waited += options_.change_slice) {
     if (channel->WaitForConnected(std::chrono::system_clock::now() + options_.change_slice)) {
       kept_channel_ = channel;
@@ -48,7 +48,7 @@ bool Session::LearnControllers(HostIdentity* identity) {
   }
   *identity = learned;
   LogInfo("session", "the controllers are at " + learned.Addresses());
-  const std::vector<std::string> dialed = rpc::SplitAddresses(address_);
+  const std::vector<std::string> dialed = SplitList(address_);
   const bool has_new = std::ranges::any_of(*announced, [&dialed](const std::string& address) {
     return std::ranges::find(dialed, address) == dialed.end();
   });

@@ -62,9 +62,7 @@ std::optional<std::string> FromBase64(const std::string& text) {
 }
 
 std::string ShellCommand(const std::vector<std::string>& words) {
-  std::string command;
-  for (const std::string& word : words) command += (command.empty() ? "" : " ") + ShellWord(word);
-  return command;
+  return Joined(words, " ", ShellWord);
 }
 
 }  // namespace drover

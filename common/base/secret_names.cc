@@ -1,18 +1,12 @@
 #include "common/base/secret_names.h"
 #include <algorithm>
 #include <array>
-#include <cctype>
+
+#include "common/base/words.h"
 
 namespace drover {
 
-std::string PlainKey(const std::string& key) {
-  std::string plain;
-  for (const char c : key) {
-    if (c == '_' || c == '-' || c == '.') continue;
-    plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  return plain;
-}
+std::string PlainKey(const std::string& key) { return Joined(SplitList(Lower(key), "_-."), ""); }
 
 bool NamesSecret(const std::string& key) {
   static constexpr std::array<const char*, 9> kSecrets = {"password", "passwd",    "pass",

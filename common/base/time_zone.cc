@@ -8,6 +8,7 @@
 
 #include "absl/time/civil_time.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover {
 namespace {
@@ -45,8 +46,7 @@ std::vector<std::string> TimeZone::Names() {
   std::vector<std::string> names = {kUtc};
   const StatusOr<std::string> table = ReadFile(Database() + "/zone.tab");
   if (!table.ok()) return names;
-  std::istringstream lines(*table);
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitLines(*table)) {
     if (line.empty() || line.front() == '#') continue;
     std::istringstream columns(line);
     std::string country, place, name;

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "common/base/words.h"
+
 namespace drover {
 
 // "patch", "latest", "2" or "2.19".
@@ -14,10 +16,8 @@ inline bool IsVersionRange(const std::string& text) {
 }
 
 // `pattern` with `version` in place of its {version}, if it has one.
-inline std::string FillVersion(std::string pattern, const std::string& version) {
-  const std::string mark = "{version}";
-  const size_t at = pattern.find(mark);
-  return at == std::string::npos ? pattern : pattern.replace(at, mark.size(), version);
+inline std::string FillVersion(const std::string& pattern, const std::string& version) {
+  return Replaced(pattern, "{version}", version);
 }
 
 inline std::string NotATarget(const std::string& text) {

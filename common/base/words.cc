@@ -1,5 +1,10 @@
 #include "common/base/words.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -12,6 +17,8 @@ size_t SharedBeginning(const std::string& a, const std::string& b) {
   const auto [end, unused] = std::mismatch(a.begin(), a.end(), b.begin(), b.end());
   return static_cast<size_t>(end - a.begin());
 }
+
+absl::string_view View(std::string_view text) { return {text.data(), text.size()}; }
 
 }  // namespace
 
@@ -36,13 +43,44 @@ std::string ShellWord(const std::string& text) {
   return quoted + "'";
 }
 
-std::string Joined(const std::vector<std::string>& parts, const std::string& between) {
-  std::string text;
-  for (size_t i = 0; i < parts.size(); ++i) {
-    if (i > 0) text += between;
-    text += parts[i];
+std::vector<std::string> Split(std::string_view text, char separator) {
+  return absl::StrSplit(View(text), separator, absl::SkipEmpty());
+}
+
+std::vector<std::string> SplitList(std::string_view text, const char* separators) {
+  std::vector<std::string> parts =
+      absl::StrSplit(View(text), absl::ByAnyChar(separators), absl::SkipWhitespace());
+  for (std::string& part : parts) absl::StripAsciiWhitespace(&part);
+  return parts;
+}
+
+std::vector<std::string> SplitLines(std::string_view text, char end) {
+  std::vector<std::string> lines = absl::StrSplit(View(text), end);
+  if (!lines.empty() && lines.back().empty()) lines.pop_back();
+  return lines;
+}
+
+std::map<std::string, std::string> SplitAssignments(std::string_view text, char end) {
+  std::map<std::string, std::string> values;
+  for (const std::string& line : Split(text, end)) {
+    if (const size_t equals = line.find('='); equals != std::string::npos)
+      values[line.substr(0, equals)] = line.substr(equals + 1);
   }
-  return text;
+  return values;
+}
+
+std::string Trimmed(std::string_view text) {
+  return std::string(absl::StripAsciiWhitespace(View(text)));
+}
+
+std::string Lower(std::string_view text) { return absl::AsciiStrToLower(View(text)); }
+
+std::string Replaced(std::string_view text, std::string_view each, std::string_view by) {
+  return absl::StrReplaceAll(View(text), {{View(each), View(by)}});
+}
+
+std::string Joined(const std::vector<std::string>& parts, const std::string& between) {
+  return absl::StrJoin(parts, between);
 }
 
 std::string Times(int64_t count) { return count == 1 ? "once" : std::to_string(count) + " times"; }

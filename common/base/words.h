@@ -1,15 +1,39 @@
-// Lists in sentences.
+// Lists and sentences. The first functions wrap Abseil, whose headers are slow to compile, and
+// whose string_view is a type of its own in Debian.
 #ifndef DROVER_COMMON_BASE_WORDS_H_
 #define DROVER_COMMON_BASE_WORDS_H_
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace drover {
 
+// Without empty parts.
+std::vector<std::string> Split(std::string_view text, char separator);
+// The same at each of the separators, and without the white space around each part.
+std::vector<std::string> SplitList(std::string_view text, const char* separators = ",");
+// With the empty ones. The last one may lack its end.
+std::vector<std::string> SplitLines(std::string_view text, char end = '\n');
+
+// The lines that are NAME=VALUE. The last of a name counts.
+std::map<std::string, std::string> SplitAssignments(std::string_view text, char end = '\n');
+
+std::string Trimmed(std::string_view text);
+std::string Lower(std::string_view text);  // only ASCII letters
+std::string Replaced(std::string_view text, std::string_view each, std::string_view by);
+
 // "a, b, c".
 std::string Joined(const std::vector<std::string>& parts, const std::string& between);
+template <typename Range, typename Text = std::identity>
+std::string Joined(const Range& items, const std::string& between, Text text = {}) {
+  std::vector<std::string> parts;
+  for (const auto& item : items) parts.emplace_back(std::invoke(text, item));
+  return Joined(parts, between);
+}
 
 // "a", "a and b", "a, b and c".
 std::string ListInWords(const std::vector<std::string>& parts);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 
 namespace drover::crypto {
@@ -19,13 +20,6 @@ bool IsHex(const std::string& text) {
                      [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
 }
 
-std::string Trim(const std::string& text) {
-  constexpr char kSpaces[] = " \t\r\n";
-  const size_t begin = text.find_first_not_of(kSpaces);
-  if (begin == std::string::npos) return "";
-  return text.substr(begin, text.find_last_not_of(kSpaces) - begin + 1);
-}
-
 Status Wrong(const std::string& what) {
   return InvalidArgument("the join token " + what + kWhatToDo);
 }
@@ -40,10 +34,10 @@ std::string FormatJoinToken(const JoinToken& token) {
   return kPrefix + token.authority_digest + "-" + token.secret;
 }
 
-bool LooksLikeJoinToken(const std::string& text) { return Trim(text).starts_with(kPrefix); }
+bool LooksLikeJoinToken(const std::string& text) { return Trimmed(text).starts_with(kPrefix); }
 
 StatusOr<JoinToken> ParseJoinToken(const std::string& text) {
-  const std::string trimmed = Trim(text);
+  const std::string trimmed = Trimmed(text);
   if (trimmed.empty()) return Wrong("is empty");
   if (!LooksLikeJoinToken(trimmed)) return Wrong("does not begin with DROVER-1-");
   const size_t dash = trimmed.find('-', kPrefixSize);

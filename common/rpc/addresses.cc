@@ -4,7 +4,8 @@
 
 #include <array>
 #include <set>
-#include <sstream>
+
+#include "common/base/words.h"
 
 namespace drover::rpc {
 namespace {
@@ -32,19 +33,9 @@ void AddResolved(const std::string& address, std::set<std::string>* resolved) {
 
 }  // namespace
 
-std::vector<std::string> SplitAddresses(const std::string& addresses) {
-  std::vector<std::string> parts;
-  std::istringstream list(addresses);
-  for (std::string part; std::getline(list >> std::ws, part, ',');) {
-    part.erase(part.find_last_not_of(' ') + 1);
-    if (!part.empty()) parts.push_back(part);
-  }
-  return parts;
-}
-
 std::vector<std::string> ResolveAddresses(const std::string& addresses) {
   std::set<std::string> resolved;
-  for (const std::string& address : SplitAddresses(addresses)) AddResolved(address, &resolved);
+  for (const std::string& address : SplitList(addresses)) AddResolved(address, &resolved);
   return {resolved.begin(), resolved.end()};
 }
 

@@ -7,9 +7,6 @@
 
 namespace drover::rpc {
 
-// Without blanks around them, and without empty ones.
-std::vector<std::string> SplitAddresses(const std::string& addresses);
-
 // The "IP:port" of all machines that `addresses` name, sorted. Names that do not resolve are left
 // out. Waits for DNS.
 std::vector<std::string> ResolveAddresses(const std::string& addresses);

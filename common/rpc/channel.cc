@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
 #include "common/rpc/addresses.h"
 #include "common/rpc/limits.h"
 
@@ -58,7 +59,7 @@ bool NamesSeveralMachines(const std::string& address) {
 std::string TargetOfList(const std::string& addresses) {
   const std::vector<std::string> resolved = ResolveAddresses(addresses);
   // gRPC then reports that the name does not resolve.
-  if (resolved.empty()) return SplitAddresses(addresses).front();
+  if (resolved.empty()) return SplitList(addresses).front();
   const bool ipv6 = std::ranges::any_of(resolved, IsIpv6);
   std::string target;
   for (std::string one : resolved) {
@@ -81,7 +82,7 @@ std::shared_ptr<grpc::Channel> TlsChannelTo(const std::string& target, const Ide
 
 std::shared_ptr<grpc::Channel> ControllerChannel(const std::string& address,
                                                  const Identity& identity, bool only_leader) {
-  const bool is_list = SplitAddresses(address).size() > 1;
+  const bool is_list = SplitList(address).size() > 1;
   grpc::ChannelArguments arguments = ClientArguments(is_list);
   if (is_list || NamesSeveralMachines(address)) {
     // This policy dials all at once, where the default would wait for a dead machine first.

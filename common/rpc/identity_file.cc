@@ -1,7 +1,8 @@
 #include "common/rpc/identity_file.h"
 
-#include <sstream>
 #include <vector>
+
+#include "common/base/words.h"
 
 namespace drover::rpc {
 namespace {
@@ -23,8 +24,7 @@ StatusOr<IdentityFile> ParseIdentityFile(const std::string& text) {
   IdentityFile file;
   std::vector<std::string> certificates;
   std::string block, title;
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
+  for (std::string line : SplitLines(text)) {
     if (!line.empty() && line.back() == '\r') line.pop_back();
     if (line.starts_with(kBegin)) {
       title = line;

@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <array>
-#include <sstream>
 #include <vector>
 
 #include "common/base/printed_commands.h"
@@ -305,9 +304,8 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
 }  // namespace
 
 std::string NewestOfMixedVersions(const Sample& sample) {
-  std::istringstream versions(sample.version);  // "2.19.1, 2.19.4"
   std::string newest;
-  for (std::string one; std::getline(versions >> std::ws, one, ',');) {
+  for (const std::string& one : SplitList(sample.version)) {
     if (rollout::ParseVersion(one) >= rollout::ParseVersion(newest)) newest = one;
   }
   return IsMixed(sample) ? newest : "";

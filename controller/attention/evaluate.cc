@@ -1,17 +1,15 @@
 #include "controller/attention/evaluate.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdint>
 
+#include "common/base/words.h"
 #include "controller/attention/rules.h"
 
 namespace drover::attention {
 
 std::string EnumWord(const std::string& name) {
-  std::string word = name.substr(name.find('_', name.find('_') + 1) + 1);
-  for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return word;
+  return Lower(name.substr(name.find('_', name.find('_') + 1) + 1));
 }
 
 pb::AttentionItem& AddItem(pb::AttentionKind kind, pb::Severity severity, const ItemText& text,

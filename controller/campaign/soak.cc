@@ -3,6 +3,7 @@
 // Outside a soak, a sample asks the changed clusters of earlier waves before another one begins.
 #include <algorithm>
 
+#include "common/base/words.h"
 #include "controller/campaign/engine.h"
 
 namespace drover::campaign {
@@ -27,12 +28,7 @@ bool HasEarlierWave(const Campaign& c) {
 }
 
 std::string CheckUrl(const Campaign& c) {
-  static const std::string kWave = "{wave}";
-  std::string url = c.check;
-  for (size_t at = url.find(kWave); at != std::string::npos; at = url.find(kWave, at)) {
-    url.replace(at, kWave.size(), std::to_string(c.wave + 1));
-  }
-  return url;
+  return Replaced(c.check, "{wave}", std::to_string(c.wave + 1));
 }
 
 void TakeSample(Engine& e) {

@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
-#include <sstream>
 #include <string_view>
 
 #include "common/base/json_depth.h"
 #include "common/base/quoting.h"
+#include "common/base/words.h"
 #include "controller/cli/saved_requests.h"
 #include "controller/cli/text_file.h"
 
@@ -169,9 +169,8 @@ bool IsMultiSearchHeader(const nlohmann::json& object) {
 // The header overrides the URL of _msearch.
 SearchUrl SingleSearchUrl(const SearchUrl& multi, const nlohmann::json& header) {
   SearchUrl url{multi.target, "_" + multi.endpoint.substr(2), ""};
-  std::istringstream shared(multi.parameters);
-  shared.ignore();
-  for (std::string one; std::getline(shared, one, '&');) {
+  for (const std::string& one :
+       Split(multi.parameters.substr(multi.parameters.empty() ? 0 : 1), '&')) {
     const std::string key = one.substr(0, one.find('='));
     if (key != "max_concurrent_searches" && !header.contains(key)) url.parameters += "&" + one;
   }

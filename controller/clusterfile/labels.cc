@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 #include "common/base/selector.h"
+#include "common/base/words.h"
 #include "controller/clusterfile/keys.h"
 #include "controller/rollout/planning/versions/stay.h"
 
@@ -39,9 +39,7 @@ std::string ValueProblem(const std::string& name, const YAML::Node& value) {
 std::string TakenFor(const std::string& text) {
   static constexpr std::array<const char*, 6> kBooleans = {"true", "false", "yes",
                                                            "no",   "on",    "off"};
-  std::string small = text;
-  std::transform(small.begin(), small.end(), small.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string small = Lower(text);
   if (std::find(kBooleans.begin(), kBooleans.end(), small) != kBooleans.end()) {
     return "the boolean";
   }

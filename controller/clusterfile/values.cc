@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "common/base/words.h"
+
 namespace drover::clusterfile {
 namespace {
 
@@ -43,10 +45,8 @@ std::string EndpointProblem(const std::string& url) {
 }
 
 std::string NormalizedEndpoint(const std::string& url) {
-  std::string plain = url;
-  const size_t path = std::min(plain.find('/', plain.find("://") + 3), plain.size());
-  std::transform(plain.begin(), plain.begin() + static_cast<long>(path), plain.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const size_t path = std::min(url.find('/', url.find("://") + 3), url.size());
+  std::string plain = Lower(url.substr(0, path)) + url.substr(path);
   while (!plain.empty() && plain.back() == '/') plain.pop_back();
   return plain;
 }

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <sstream>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/clusterfile/cluster_file.h"
 #include "controller/clusterfile/labels.h"
 #include "controller/clusterfile/windows.h"
@@ -230,8 +230,7 @@ void WriteRules(const rollout::Rules& rules, bool of_service, YAML::Emitter& out
 std::string WriteClusterFile(const ClusterSpec& spec, const std::vector<std::string>& notes) {
   std::string text;
   for (const std::string& note : notes) {
-    std::istringstream lines(note);
-    for (std::string line; std::getline(lines, line);) text += "# " + line + "\n";
+    for (const std::string& line : SplitLines(note)) text += "# " + line + "\n";
   }
   YAML::Emitter out;
   out << YAML::BeginMap;

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/clusterfile/keys.h"
 
 namespace drover::clusterfile {
@@ -55,8 +56,7 @@ void Problems::Add(const YAML::Mark& mark, const std::string& text) {
 
 Status Problems::ToStatus() const {
   if (lines_.empty()) return OkStatus();
-  std::string message;
-  for (const std::string& line : lines_) message += (message.empty() ? "" : "\n") + line;
+  std::string message = Joined(lines_, "\n");
   if (left_out_ > 0) message += "\nand " + std::to_string(left_out_) + " more";
   return InvalidArgument(message);
 }
@@ -118,8 +118,7 @@ void ReadFields(const YAML::Node& node, const std::string& what, const std::vect
       continue;
     }
     const std::string nearest = Nearest(entry.key, known);
-    std::string all;
-    for (const std::string& key : known) all += (all.empty() ? "" : ", ") + key;
+    const std::string all = Joined(known, ", ");
     problems.Add(entry.key_mark, Within(what) + " has an unknown key \"" + entry.key + "\"; " +
                                      (nearest.empty() ? "expected one of " + all
                                                       : "did you mean " + nearest + "?"));

@@ -1,10 +1,10 @@
 #include "controller/lifecycle/self_check.h"
 
 #include <algorithm>
-#include <sstream>
 #include <utility>
 
 #include "common/base/time_zone.h"
+#include "common/base/words.h"
 #include "controller/clusterfile/cluster_file.h"
 #include "controller/opensearch/http/connection_settings.h"
 
@@ -39,11 +39,10 @@ std::string SelfCheck::Run(const std::map<std::string, std::string>& files_by_cl
 }
 
 std::string ProblemsBeyond(const std::string& problems, const std::string& shared) {
-  std::istringstream lines(problems);
   const std::string known = "\n" + shared;
   std::string first;
   int count = 0;
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitLines(problems)) {
     if (known.find("\n" + line + "\n") == std::string::npos && ++count == 1) first = line;
   }
   return count > 1 ? first + " (and " + std::to_string(count - 1) + " more)" : first;

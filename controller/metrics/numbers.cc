@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstdlib>
 #include <optional>
 #include <utility>
 
+#include "common/base/words.h"
 #include "common/metrics/process.h"
 
 namespace drover::metrics {
@@ -22,12 +22,6 @@ const std::vector<double> kSteps{1, 2, 5, 10, 20, 60, 120, 300, 600, 1'800, 3'60
 const std::vector<double> kCalls{0.005, 0.02, 0.1, 0.5, 2, 10, 60, 300};
 const std::vector<double> kCommits{0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 2};
 constexpr Millis kLookAtDatabase{60'000};
-
-std::string Lower(std::string word) {
-  std::transform(word.begin(), word.end(), word.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return word;
-}
 
 double Seconds(Time time) { return static_cast<double>(ToUnixMillis(time)) / 1000; }
 double Seconds(Millis span) { return static_cast<double>(span.count()) / 1000; }

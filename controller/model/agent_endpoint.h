@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/model/cluster_spec.h"
 
 namespace drover::rollout {
@@ -96,12 +97,7 @@ inline std::string ServerNameOf(const ClusterSpec& spec, const AgentEndpoint& en
   std::string name = spec.tls.server_name;
   const std::pair<std::string_view, std::string> values[] = {
       {"{host}", endpoint.host}, {"{service}", endpoint.service}, {"{node}", node}};
-  for (const auto& [placeholder, value] : values) {
-    for (size_t at = name.find(placeholder); at != std::string::npos;
-         at = name.find(placeholder, at + value.size())) {
-      name.replace(at, placeholder.size(), value);
-    }
-  }
+  for (const auto& [placeholder, value] : values) name = Replaced(name, placeholder, value);
   return name;
 }
 

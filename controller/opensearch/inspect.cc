@@ -3,13 +3,13 @@
 #include "controller/model/agent_endpoint.h"
 
 #include <algorithm>
-#include <cctype>
 #include <ctime>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/opensearch/analysis_files.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -86,10 +86,7 @@ std::optional<std::set<std::string>> FindNmslib(RestClient& client,
 // The field's type can come from another template. k-NN ignores the case of an engine's name.
 bool NamesNmslib(const nlohmann::json& mapping) {
   if (!mapping.is_structured()) return false;
-  const auto lower = [](unsigned char c) { return static_cast<char>(std::tolower(c)); };
-  if (std::ranges::equal(Text(At(mapping, {"method", "engine"})), std::string_view("nmslib"), {},
-                         lower))
-    return true;
+  if (Lower(Text(At(mapping, {"method", "engine"}))) == "nmslib") return true;
   for (const auto& [name, below] : mapping.items()) {
     if (name != "_meta" && NamesNmslib(below)) return true;
   }

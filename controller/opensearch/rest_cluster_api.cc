@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/opensearch/cluster_api.h"
 #include "controller/opensearch/contents.h"
 #include "controller/opensearch/health_path.h"
@@ -175,8 +176,7 @@ class RestClusterApi final : public ClusterApi {
   }
 
   Status AddVotingExclusions(const std::vector<std::string>& node_names) override {
-    std::string names;
-    for (const std::string& name : node_names) names += (names.empty() ? "" : ",") + Escape(name);
+    const std::string names = Joined(node_names, ",", Escape);
     return Exclusions({.method = "POST",
                        .path = "/_cluster/voting_config_exclusions?node_names=" + names +
                                "&timeout=" + std::to_string(kExclusionWait.count()) + "ms",

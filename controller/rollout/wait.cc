@@ -2,6 +2,8 @@
 
 #include <map>
 
+#include "common/base/words.h"
+
 namespace drover::rollout {
 
 std::string EndsWhen(const Wait& wait) {
@@ -49,9 +51,7 @@ std::string EndsWhen(const Wait& wait) {
   };
   const auto found = kTexts.find(wait.ends_when.kind);
   if (found == kTexts.end()) return wait.ends_when.subject;
-  std::string text = found->second;
-  const size_t at = text.find("{}");
-  return at == std::string::npos ? text : text.replace(at, 2, wait.ends_when.subject);
+  return Replaced(found->second, "{}", wait.ends_when.subject);
 }
 
 }  // namespace drover::rollout

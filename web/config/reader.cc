@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "common/base/person_name.h"
+#include "common/base/words.h"
 #include "common/yaml/yaml_file.h"
 #include "web/config/config.h"
 
@@ -33,8 +34,7 @@ Status ValueReader::Unknown(const YAML::Node& key, const std::string& what,
 
 Status ValueReader::Map(const YAML::Node& node, const std::string& name,
                         const std::map<std::string, Set>& keys) const {
-  std::string known;
-  for (const auto& [key, set] : keys) known += (known.empty() ? "" : ", ") + key;
+  const std::string known = Joined(keys, ", ", [](const auto& one) { return one.first; });
   const std::string what = name.empty() ? "" : name + ": ";
   if (!node.IsMap()) {
     return InvalidArgument(Where(node.Mark()) + ": " + what + "expected keys and values: " + known);

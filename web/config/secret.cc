@@ -1,10 +1,10 @@
 #include <sys/stat.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "web/config/config.h"
 #include "web/config/reader.h"
 
@@ -32,26 +32,13 @@ Status CheckPrivate(const std::string& path) {
 StatusOr<std::vector<std::string>> ReadSecretLines(const std::string& path) {
   DROVER_RETURN_IF_ERROR(CheckPrivate(path));
   DROVER_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, kLongestSecret));
-  std::vector<std::string> lines;
-  for (size_t begin = 0; begin < text.size();) {
-    const size_t end = std::min(text.find('\n', begin), text.size());
-    const std::string line = text.substr(begin, end - begin);
-    const size_t first = line.find_first_not_of(" \t\r");
-    if (first != std::string::npos) {
-      lines.push_back(line.substr(first, line.find_last_not_of(" \t\r") - first + 1));
-    }
-    begin = end + 1;
-  }
-  return lines;
+  return SplitList(text, "\n");
 }
 
 StatusOr<std::string> ReadSecret(const std::string& path) {
   DROVER_RETURN_IF_ERROR(CheckPrivate(path));
   DROVER_ASSIGN_OR_RETURN(std::string text, ReadFile(path, kLongestSecret));
-  const size_t begin = text.find_first_not_of(" \t\r\n");
-  text = begin == std::string::npos
-             ? ""
-             : text.substr(begin, text.find_last_not_of(" \t\r\n") - begin + 1);
+  text = Trimmed(text);
   if (text.size() >= kShortestSecret && text.find_first_of(" \t\r\n") == std::string::npos) {
     return text;
   }

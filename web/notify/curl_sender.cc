@@ -6,6 +6,7 @@
 #include <memory>
 #include <string_view>
 
+#include "common/base/words.h"
 #include "web/notify/notice.h"
 
 namespace drover::web::notify {
@@ -67,9 +68,7 @@ std::string WithoutSecrets(std::string text, const Outgoing& outgoing) {
   const std::string path =
       url.substr(std::min(url.find_first_of("/?", url.find("://") + 3), url.size()));
   for (const std::string& secret : {path, path.substr(0, path.find('?')), outgoing.token}) {
-    if (secret.size() < 2) continue;
-    for (size_t at = 0; (at = text.find(secret, at)) != std::string::npos; at += 3)
-      text.replace(at, secret.size(), "...");
+    if (secret.size() >= 2) text = Replaced(text, secret, "...");
   }
   return text;
 }

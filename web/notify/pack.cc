@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 #include "web/notify/signing.h"
 
@@ -76,14 +77,10 @@ Outgoing Signed(const std::string& url, const std::vector<std::string>& keys, co
 // The text of a run is never read as Markdown, that of a TextBlock is.
 Json Card(const Fleet& fleet, const Target& target, const Message& message) {
   Json body = Json::array();
-  const std::string text = TextOf(fleet, target, message, AsIs);
-  for (size_t begin = 0; begin <= text.size();) {
-    const size_t end = std::min(text.find('\n', begin), text.size());
-    const Json run = {{"type", "TextRun"},
-                      {"text", text.substr(begin, end - begin)},
-                      {"weight", begin == 0 ? "Bolder" : "Default"}};
+  for (const std::string& line : SplitLines(TextOf(fleet, target, message, AsIs) + "\n")) {
+    const Json run = {
+        {"type", "TextRun"}, {"text", line}, {"weight", body.empty() ? "Bolder" : "Default"}};
     body.push_back({{"type", "RichTextBlock"}, {"inlines", Json::array({run})}});
-    begin = end + 1;
   }
   const Json open = {{"type", "Action.OpenUrl"},
                      {"title", "Open"},

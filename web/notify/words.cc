@@ -1,9 +1,10 @@
 #include "web/notify/words.h"
 
 #include <algorithm>
-#include <cctype>
 #include <map>
 #include <vector>
+
+#include "common/base/words.h"
 
 namespace drover::web::notify {
 namespace {
@@ -14,11 +15,7 @@ constexpr int kMostOutcome = 6;
 
 // "ROLLOUT_KIND_UPGRADE" → "upgrade".
 std::string Word(const std::string& name, const std::string& prefix) {
-  std::string word = name.substr(std::min(prefix.size(), name.size()));
-  for (char& c : word) {
-    c = c == '_' ? ' ' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  return word;
+  return Replaced(Lower(name.substr(std::min(prefix.size(), name.size()))), "_", " ");
 }
 
 std::string KindWord(pb::RolloutKind kind) {

@@ -1,17 +1,13 @@
 #include "web/server/http.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include "common/base/words.h"
 
 namespace drover::web {
 namespace {
 
-bool SameName(std::string_view a, std::string_view b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](char x, char y) {
-    return std::tolower(static_cast<unsigned char>(x)) ==
-           std::tolower(static_cast<unsigned char>(y));
-  });
-}
+bool SameName(std::string_view a, std::string_view b) { return Lower(a) == Lower(b); }
 
 int HexDigit(char c) {
   if (c >= '0' && c <= '9') return c - '0';
@@ -60,14 +56,7 @@ std::string EventText(const std::string& id, const std::string& name, const std:
   std::string text;
   if (!id.empty()) text += "id: " + id + "\n";
   if (!name.empty()) text += "event: " + name + "\n";
-  size_t begin = 0;
-  while (true) {
-    const size_t end = data.find('\n', begin);
-    text += "data: " + data.substr(begin, end - begin) + "\n";
-    if (end == std::string::npos) break;
-    begin = end + 1;
-  }
-  return text + "\n";
+  return text + "data: " + Replaced(data, "\n", "\ndata: ") + "\n\n";
 }
 
 std::vector<Header> ParseQuery(const std::string& query) {

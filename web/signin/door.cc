@@ -1,9 +1,9 @@
 #include "web/signin/door.h"
 
 #include <algorithm>
-#include <cctype>
 #include <optional>
 
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 
 namespace drover::web {
@@ -13,31 +13,10 @@ constexpr int kMaxFailures = 10;
 constexpr Millis kFailureWindow{60'000};
 constexpr size_t kMaxAddresses = 10'000;
 
-std::string Trim(const std::string& text) {
-  const size_t begin = text.find_first_not_of(" \t");
-  if (begin == std::string::npos) return "";
-  return text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
-}
-
-// "search-ops, staff"; some proxies write semicolons.
-std::vector<std::string> SplitList(const std::string& text, const char* separators = ",;") {
-  std::vector<std::string> items;
-  size_t begin = 0;
-  while (begin <= text.size()) {
-    const size_t end = std::min(text.find_first_of(separators, begin), text.size());
-    if (const std::string item = Trim(text.substr(begin, end - begin)); !item.empty()) {
-      items.push_back(item);
-    }
-    begin = end + 1;
-  }
-  return items;
-}
-
 // Empty for any other scheme. Schemes are case-insensitive.
 std::string BearerToken(const std::string& authorization) {
-  std::string scheme = authorization.substr(0, authorization.find_first_of(" \t"));
-  for (char& c : scheme) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return scheme == "bearer" ? Trim(authorization.substr(scheme.size())) : "";
+  const std::string scheme = Lower(authorization.substr(0, authorization.find_first_of(" \t")));
+  return scheme == "bearer" ? Trimmed(authorization.substr(scheme.size())) : "";
 }
 
 // Proxies send names in UTF-8 or in ISO 8859-1, the historical encoding of headers. In the latter,
@@ -65,7 +44,7 @@ bool Door::IsProxy(const Visitor& visitor) const {
 std::string Door::AddressOf(const Visitor& visitor) const {
   if (!IsProxy(visitor)) return visitor.peer;
   // The last one is the proxy's own word; those before it are the caller's.
-  const std::vector<std::string> way = SplitList(visitor.list("x-forwarded-for"));
+  const std::vector<std::string> way = SplitList(visitor.list("x-forwarded-for"), ",;");
   return way.empty() ? visitor.peer : way.back();
 }
 
@@ -101,9 +80,11 @@ std::optional<Person> Door::ByToken(const std::string& secret) const {
 StatusOr<Person> Door::ByProxy(const Visitor& visitor, const std::string& user) const {
   DROVER_RETURN_IF_ERROR(CheckName(user));
   std::optional<Role> role;
-  for (const std::string& item : SplitList(HeaderText(visitor.list(proxy_.groups_header)))) {
+  // Some proxies write semicolons.
+  for (const std::string& item : SplitList(HeaderText(visitor.list(proxy_.groups_header)), ",;")) {
     // A pipe separates groups too, unless it is part of a configured name.
-    for (const std::string& group : SplitList(item, proxy_.roles.contains(item) ? "" : "|")) {
+    for (const std::string& group :
+         proxy_.roles.contains(item) ? std::vector{item} : SplitList(item, "|")) {
       const auto found = proxy_.roles.find(group);
       if (found != proxy_.roles.end() && (!role || found->second > *role)) role = found->second;
     }

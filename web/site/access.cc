@@ -5,6 +5,7 @@
 
 #include "common/base/log.h"
 #include "common/base/protocol.h"
+#include "common/base/words.h"
 #include "drover/control/v1/access.pb.h"
 #include "web/bridge/json.h"
 #include "web/site/site.h"
@@ -31,17 +32,11 @@ std::optional<Role> ToRole(pb::Role role) {
 }
 
 // `url` with the fleet's name as a part of a host's name: "Prod EU" is prod-eu.
-std::string UrlOf(std::string url, const std::string& fleet) {
+std::string UrlOf(const std::string& url, const std::string& fleet) {
   std::string label;
-  for (const char c : fleet) {
-    const auto letter = static_cast<unsigned char>(c);
-    label += std::isalnum(letter) != 0 ? static_cast<char>(std::tolower(letter)) : '-';
-  }
-  const std::string place = "FLEET";
-  if (const size_t at = url.find(place); at != std::string::npos) {
-    url.replace(at, place.size(), label);
-  }
-  return url;
+  for (const unsigned char c : Lower(fleet))
+    label += std::isalnum(c) != 0 ? static_cast<char>(c) : '-';
+  return Replaced(url, "FLEET", label);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <sstream>
 #include "agent/policy/policy.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -30,8 +31,7 @@ std::string UnescapeOctal(std::string text) {
 // Unlike /proc/PID/root, mountinfo needs no permission to trace the process.
 MountTable ReadMountTable(const std::string& process) {
   MountTable table;
-  std::istringstream lines(ReadFile(process + "/mountinfo").value_or(""));
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitLines(ReadFile(process + "/mountinfo").value_or(""))) {
     std::string skipped, device, root, point, type, source;
     std::istringstream fields(line);
     fields >> skipped >> skipped >> device >> root >> point;

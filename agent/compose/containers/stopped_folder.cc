@@ -1,10 +1,11 @@
 // Where on the host a stopped container has a folder.
+#include <algorithm>
 #include <filesystem>
-#include <sstream>
 
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/project/outcome.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -19,11 +20,8 @@ std::string Option(const VolumeDetail& volume, const std::string& name) {
 }
 
 bool HasBind(const std::string& mount_options) {
-  std::istringstream words(mount_options);
-  for (std::string word; std::getline(words, word, ',');) {
-    if (word == "bind" || word == "rbind") return true;
-  }
-  return false;
+  const std::vector<std::string> words = Split(mount_options, ',');
+  return std::ranges::contains(words, "bind") || std::ranges::contains(words, "rbind");
 }
 
 // The folder that is mounted at the volume's own while a container uses it. A volume with a size

@@ -1,12 +1,11 @@
 #include "agent/compose/containers/temporary_container.h"
 
-#include <algorithm>
 #include <chrono>
-#include <sstream>
 
 #include "agent/compose/project/outcome.h"
 #include "common/base/log.h"
 #include "common/base/secret_names.h"
+#include "common/base/words.h"
 #include "common/health/node_log.h"
 
 namespace drover::agent {
@@ -19,9 +18,7 @@ std::string WithoutSecretValues(std::string line, const std::vector<std::string>
     const size_t equals = entry.find('=');
     const std::string value = entry.substr(equals + 1);
     if (value.size() < kShortestSecret || !NamesSecret(entry.substr(0, equals))) continue;
-    for (size_t at = line.find(value); at != std::string::npos; at = line.find(value, at + 3)) {
-      line.replace(at, value.size(), "***");
-    }
+    line = Replaced(line, value, "***");
   }
   return line;
 }
@@ -41,8 +38,7 @@ std::vector<std::string> ReadLastLines(Engine* engine, const ContainerDetail& co
                                       });
   if (!read.ok()) bytes += "its log cannot be read: " + Message(read);
   std::vector<std::string> lines;
-  std::istringstream in(bytes);
-  for (std::string line; std::getline(in, line);) lines.push_back(ShowableLine(line));
+  for (const std::string& line : SplitLines(bytes)) lines.push_back(ShowableLine(line));
   return lines;
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <sstream>
 
 #include "agent/compose/editing/yaml_text.h"
 #include "agent/compose/project/discovery.h"
@@ -116,8 +115,7 @@ std::string DeclareVolume(YamlText& yaml, const WantedMount& mount) {
 
 std::vector<std::string> LinesOfText(const std::string& text) {
   std::vector<std::string> lines;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) lines.push_back(line.substr(0, line.find('\r')));
+  for (const std::string& line : SplitLines(text)) lines.push_back(line.substr(0, line.find('\r')));
   return lines;
 }
 

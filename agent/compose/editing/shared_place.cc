@@ -10,6 +10,7 @@
 #include "agent/compose/editing/traced_image.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/image_store.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 
@@ -47,8 +48,7 @@ bool IsOfImage(Engine* engine, const std::string& container, const std::string& 
 
 std::string SharedWith(const std::string& service, const std::string& path,
                        const std::vector<std::string>& others) {
-  std::string names;
-  for (const std::string& other : others) names += (names.empty() ? "" : ", ") + other;
+  const std::string names = Joined(others, ", ");
   return "The tag of " + service + " in " + path +
          " is shared with other services whose image would change too: " + names +
          "; give each service a tag of its own";

@@ -12,6 +12,7 @@
 #include "agent/docker/engine.h"
 #include "agent/docker/image_reference.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -56,12 +57,6 @@ StatusOr<TracedText> TraceScalar(const ProjectFiles& files, const ImageSite& sit
     return refused();
   }
   return TracedText::Of(value, site.file, begin);
-}
-
-std::string Listed(const std::set<std::string>& names) {
-  std::string result;
-  for (const std::string& name : names) result += (result.empty() ? "" : ", ") + name;
-  return result;
 }
 
 // One key of a service, where it is set last.
@@ -162,7 +157,7 @@ Status CheckVariables(const ProjectFiles& files, const std::string& service,
     }
   }
   const bool one = unset.size() == 1;
-  return FailedPrecondition(Listed(unset) + (one ? " is" : " are") +
+  return FailedPrecondition(Joined(unset, ", ") + (one ? " is" : " are") +
                             " not set in the agent's Compose environment; add " +
                             (one ? "it" : "them") + " to " + files.env_file +
                             (ParseImageReference(started_with).ok()

@@ -3,9 +3,9 @@
 #include <charconv>
 #include <chrono>
 #include <map>
-#include <sstream>
 
 #include "agent/compose/project/outcome.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -38,11 +38,7 @@ StatusOr<UnitState> SystemdUnits::Show(const std::string& unit) const {
       "--property=LoadState,Type,ActiveState,Job,InactiveExitTimestampMonotonic,ExecMainStatus";
   DROVER_ASSIGN_OR_RETURN(const CommandResult result,
                           Run(Systemd("systemctl", {"show", names, unit})));
-  std::map<std::string, std::string> values;
-  std::istringstream lines(result.out);
-  for (std::string name, value; std::getline(lines, name, '=') && std::getline(lines, value);) {
-    values[name] = value;
-  }
+  std::map<std::string, std::string> values = SplitAssignments(result.out);
   const std::string active = values["ActiveState"];
   if (!result.ok() || active.empty()) {
     return FailedPrecondition("systemctl show " + unit + " failed: " + ShowableLine(result.err));

@@ -12,6 +12,7 @@
 #include "agent/compose/inspection/node_facts.h"
 #include "agent/compose/inspection/project_inspector.h"
 #include "agent/compose/project/outcome.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -24,10 +25,8 @@ constexpr Millis kSearchTimeout{20'000};
 constexpr Millis kToldAlong{3'000};
 constexpr int kMaxProcesses = 20;
 
-std::string WithHostname(std::string value, const std::string& hostname) {
-  static const std::string kReference = "${HOSTNAME}";
-  const size_t at = value.find(kReference);
-  return at == std::string::npos ? value : value.replace(at, kReference.size(), hostname);
+std::string WithHostname(const std::string& value, const std::string& hostname) {
+  return Replaced(value, "${HOSTNAME}", hostname);
 }
 
 // What the policy says against running the images that the query names by the verbs that it names.

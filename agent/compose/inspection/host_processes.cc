@@ -6,6 +6,7 @@
 #include <filesystem>
 #include "agent/compose/project/discovery.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {

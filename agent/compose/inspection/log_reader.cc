@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "agent/compose/project/outcome.h"
+#include "common/base/words.h"
 #include "common/rpc/limits.h"
 
 namespace drover::agent {
@@ -21,13 +22,9 @@ constexpr size_t kMaxLogLineBytes = size_t{8} * 1024;
 // The last `wanted` lines of `bytes`, the newest within the byte limits.
 v1::LogTail TailOf(const std::string& bytes, size_t wanted, bool cut) {
   std::vector<std::string> lines;
-  size_t begin = 0;
-  while (begin < bytes.size()) {
-    const size_t end = std::min(bytes.find('\n', begin), bytes.size());
-    std::string line = bytes.substr(begin, end - begin);
+  for (std::string line : SplitLines(bytes)) {
     if (!line.empty() && line.back() == '\r') line.pop_back();
     lines.push_back(ValidUtf8(line.substr(0, kMaxLogLineBytes)));
-    begin = end + 1;
   }
   size_t first = lines.size();
   size_t size = 0;

@@ -8,6 +8,7 @@
 #include "agent/compose/operations/volume_order.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
+#include "common/base/words.h"
 #include "common/rpc/proto_time.h"
 
 namespace drover::agent {
@@ -74,8 +75,7 @@ std::optional<Named> NamedBy(const v1::Verb& verb) {
 Status CheckService(const Prepared& prepared, const std::string& service) {
   const std::vector<std::string> names = ServiceNames(prepared.files);
   if (std::find(names.begin(), names.end(), service) != names.end()) return OkStatus();
-  std::string known;
-  for (const std::string& name : names) known += (known.empty() ? "" : ", ") + name;
+  const std::string known = Joined(names, ", ");
   return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
                    "The project " + prepared.place.name + " in " + prepared.place.working_dir +
                        " has no service " + service + "; it has " + known);

@@ -8,6 +8,7 @@
 #include "agent/compose/project/accounts.h"
 #include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/operator_environment.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -35,12 +36,6 @@ std::string FirstVersion(const std::string& text) {
     i = end;
   }
   return "";
-}
-
-std::string CommandText(const std::vector<std::string>& words) {
-  std::string result;
-  for (const std::string& word : words) result += (result.empty() ? "" : " ") + word;
-  return result;
 }
 
 // `up --pull` is there from 2.8 on.
@@ -122,7 +117,7 @@ std::optional<ComposeSpelling> ComposeCli::Ask(const std::vector<std::string>& a
   if (!result.ok() || !result->ok()) return std::nullopt;
   ComposeSpelling spelling;
   spelling.argv = argv;
-  spelling.spelling = CommandText(argv);
+  spelling.spelling = Joined(argv, " ");
   spelling.version = FirstVersion(result->out);
   spelling.major = std::atoi(spelling.version.c_str());
   // A build without a version number, such as conda-forge's, counts as current.

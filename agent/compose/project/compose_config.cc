@@ -3,9 +3,10 @@
 #include <yaml-cpp/yaml.h>
 
 #include <re2/re2.h>
-#include <cctype>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
+
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -206,9 +207,7 @@ std::string HostProgram(const json& services, const std::string& service) {
 }
 
 std::string DefaultImage(const std::string& project, const std::string& service, bool v2) {
-  std::string image = project + (v2 ? "-" : "_") + service;
-  for (char& c : image) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return image;
+  return Lower(project + (v2 ? "-" : "_") + service);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "agent/compose/project/discovery.h"
 #include "agent/policy/policy.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {

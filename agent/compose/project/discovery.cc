@@ -1,7 +1,6 @@
 #include "agent/compose/project/discovery.h"
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -9,6 +8,7 @@
 
 #include "agent/compose/project/container_place.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -226,21 +226,9 @@ std::string Label(const std::map<std::string, std::string>& labels, const std::s
   return it == labels.end() ? "" : it->second;
 }
 
-std::vector<std::string> Split(const std::string& text, char separator) {
-  std::vector<std::string> result;
-  size_t begin = 0;
-  while (begin <= text.size()) {
-    const size_t end = std::min(text.find(separator, begin), text.size());
-    if (end > begin) result.push_back(text.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return result;
-}
-
 std::string NormalizeProjectName(const std::string& text) {
   std::string result;
-  for (const char c : text) {
-    const char lower = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  for (const char lower : Lower(text)) {
     const bool kept = (lower >= 'a' && lower <= 'z') || (lower >= '0' && lower <= '9') ||
                       lower == '-' || lower == '_';
     if (kept && !(result.empty() && (lower == '-' || lower == '_'))) result += lower;

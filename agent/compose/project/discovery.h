@@ -53,9 +53,6 @@ inline bool IsServiceContainer(const std::map<std::string, std::string>& labels)
   return labels.contains(kNumberLabel) && Label(labels, kOneOffLabel) != "True";
 }
 
-// What stands between separators; nothing for an empty part.
-std::vector<std::string> Split(const std::string& text, char separator);
-
 // As Compose makes a project's name of a folder's or a given one: lower case, letters, digits, `_`
 // and `-`.
 std::string NormalizeProjectName(const std::string& text);

@@ -3,10 +3,10 @@
 #include <re2/re2.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "absl/strings/cord.h"
 #include "agent/compose/project/accounts.h"
+#include "common/base/words.h"
 #include "common/rpc/limits.h"
 
 namespace drover::agent {
@@ -15,12 +15,8 @@ namespace {
 constexpr char kPayload[] = "drover.agent.v1.OperationError";
 
 bool HasAny(const std::string& text, const std::vector<std::string>& needles) {
-  std::string lower = text;
-  std::transform(lower.begin(), lower.end(), lower.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return std::any_of(needles.begin(), needles.end(), [&lower](const std::string& needle) {
-    return lower.find(needle) != std::string::npos;
-  });
+  return std::ranges::any_of(
+      needles, [lower = Lower(text)](const auto& needle) { return lower.contains(needle); });
 }
 
 bool SaysDiskFull(const std::string& words) {
@@ -146,9 +142,7 @@ std::string ShowableLine(const std::string& line) {
   for (const char c : line.substr(0, rpc::kMaxErrorLineBytes)) {
     shown += static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? ' ' : c;
   }
-  const size_t first = shown.find_first_not_of(' ');
-  if (first == std::string::npos) return "";
-  shown = shown.substr(first, shown.find_last_not_of(' ') - first + 1);
+  shown = Trimmed(shown);
   RE2::GlobalReplace(&shown, named, "\\1***");
   RE2::GlobalReplace(&shown, in_url, "://***@");
   return ValidUtf8(shown);

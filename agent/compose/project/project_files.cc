@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <set>
-#include <sstream>
 
 #include "agent/compose/project/operator_environment.h"
 #include "agent/compose/project/yaml_lookup.h"
 #include "agent/policy/policy.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 
 namespace drover::agent {
@@ -347,8 +347,7 @@ std::set<std::string> ProfilesInUse(const ProjectFiles& files,
   }
   // Those of `.env` are on whenever nobody names others.
   const auto always = files.groups[0].variables.Find("COMPOSE_PROFILES");
-  std::istringstream list(always.ok() && *always ? (*always)->text : "");
-  for (std::string name; std::getline(list, name, ',');) {
+  for (const std::string& name : Split(always.ok() && *always ? (*always)->text : "", ',')) {
     if (IsServiceName(name) || name == "*") result.insert(name);
   }
   return result;

@@ -3,10 +3,10 @@
 #include <re2/re2.h>
 
 #include <filesystem>
-#include <sstream>
 
 #include "agent/compose/project/yaml_lookup.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -55,9 +55,9 @@ class SettingCollector {
 
 void AddEnvFileSettings(const ProjectFile& file, WrittenSettings* settings) {
   SettingCollector collector(file.path, settings);
-  std::istringstream lines(file.text);
-  int number = 1;
-  for (std::string line; std::getline(lines, line); ++number) {
+  int number = 0;
+  for (const std::string& line : SplitLines(file.text)) {
+    ++number;
     // Not the continuation of a value, which may be a secret.
     if (line.find_first_of("._") < line.find('=') && line.find('=') != std::string::npos)
       collector.AddAssignment(line, number);

@@ -6,10 +6,10 @@
 #include <cctype>
 #include <optional>
 #include <set>
-#include <sstream>
 
 #include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/yaml_lookup.h"
+#include "common/base/words.h"
 
 namespace drover::agent {
 namespace {
@@ -171,8 +171,7 @@ Values FromMounts(const UnsetUses& uses, const std::vector<ContainerMount>& moun
 
 bool IsOnlyInImages(const ProjectFiles& files, const std::string& variable) {
   for (const ProjectFile& file : files.files) {
-    std::istringstream lines(file.text);
-    for (std::string line; std::getline(lines, line);) {
+    for (const std::string& line : SplitLines(file.text)) {
       const size_t at = line.find(variable);
       if (at < line.find('#') && line.find("image:") > at) return false;
     }

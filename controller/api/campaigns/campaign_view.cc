@@ -1,9 +1,9 @@
 #include "controller/api/campaigns/campaign_view.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "common/base/printed_commands.h"
+#include "common/base/words.h"
 #include "controller/api/advice/actions.h"
 #include "controller/api/advice/confirmation.h"
 #include "controller/api/convert/convert.h"
@@ -133,9 +133,7 @@ template <typename Message>
 void AddAction(const campaign::Campaign& campaign, pb::ActionKind kind,
                const campaign::Asked& asked, const std::string& text, Message* out) {
   if (!campaign::CanAsk(campaign, asked).ok()) return;
-  std::string word = pb::ActionKind_Name(kind).substr(std::string("ACTION_KIND_").size());
-  std::transform(word.begin(), word.end(), word.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string word = Lower(Replaced(pb::ActionKind_Name(kind), "ACTION_KIND_", ""));
   pb::Action* const action = out->add_actions();
   action->set_kind(kind);
   action->set_purpose(PurposeOfRequest(kind, asked.retry));

@@ -1,7 +1,7 @@
 // Writes a rollout's holds and actions into its message. Declared in actions.h.
 #include <algorithm>
-#include <cctype>
 
+#include "common/base/words.h"
 #include "controller/api/advice/actions.h"
 #include "controller/api/advice/next_steps.h"
 #include "controller/api/convert/rollout_view.h"
@@ -83,9 +83,7 @@ std::string CommandLine(const pb::Action& action) {
   const std::string& text = action.text();
   std::string brief = text.substr(0, std::min({text.find(". "), text.find("; "), text.find(": ")}));
   if (brief.ends_with('.')) brief.pop_back();
-  if (!brief.empty()) {
-    brief[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(brief[0])));
-  }
+  brief.replace(0, 1, Lower(brief.substr(0, 1)));
   return action.command() + "   # " + brief + (action.has_cost() ? "; it " + action.cost() : "");
 }
 

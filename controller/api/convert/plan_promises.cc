@@ -4,6 +4,7 @@
 #include <map>
 
 #include "common/base/printed_commands.h"
+#include "common/base/words.h"
 #include "controller/api/convert/drain.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
@@ -56,8 +57,8 @@ std::vector<std::string> Promises(const rollout::Plan& plan) {
     promises.emplace_back("no shard without a started copy");
   }
   if (!plan.ChangesImages()) promises.emplace_back("images stay, nothing is pulled");
-  std::string others;
-  for (const auto& member : plan.others) others += (others.empty() ? "" : ", ") + member.name;
+  const std::string others =
+      Joined(plan.others, ", ", [](const auto& member) { return member.name; });
   if (!others.empty()) promises.push_back(others + " left alone");
   return promises;
 }

@@ -13,6 +13,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/policy.h"
@@ -46,7 +47,7 @@ StatusOr<std::string> RepositoryLocation(const Environment& env, const ResticArg
   if (const std::string file = env.variable(kRepositoryFileVariable);
       location.empty() && !file.empty()) {
     DROVER_ASSIGN_OR_RETURN(location, ReadFile(file));
-    location.erase(location.find_last_not_of(" \r\n") + 1);
+    location = Trimmed(location);
   }
   if (location.empty())
     return InvalidArgument(
@@ -152,15 +153,11 @@ bool NamesRepository(const Environment& env, const ResticArgs& args) {
          !env.variable(kRepositoryFileVariable).empty();
 }
 
-std::string WithoutUrlPassword(std::string text, const std::string& repository) {
+std::string WithoutUrlPassword(const std::string& text, const std::string& repository) {
   const size_t scheme = repository.find("://"), end = repository.rfind('@');
   if (scheme == std::string::npos || end == std::string::npos) return text;
   const size_t begin = repository.find(':', scheme + 1);
-  if (begin >= end) return text;
-  const std::string secret = repository.substr(begin, end + 1 - begin), hidden = ":***@";
-  for (size_t at = 0; (at = text.find(secret, at)) != std::string::npos; at += hidden.size())
-    text.replace(at, secret.size(), hidden);
-  return text;
+  return begin >= end ? text : Replaced(text, repository.substr(begin, end + 1 - begin), ":***@");
 }
 
 StatusOr<FileLock> LockBackups(const LocalState& state, const std::string& project) {

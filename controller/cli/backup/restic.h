@@ -16,7 +16,7 @@ void AddResticOptions(ArgParser* sub, ResticArgs& args);
 bool NamesRepository(const Environment& env, const ResticArgs& args);
 
 // Hides the password of the URL `repository` wherever `text` has it.
-std::string WithoutUrlPassword(std::string text, const std::string& repository);
+std::string WithoutUrlPassword(const std::string& text, const std::string& repository);
 
 // Held while a backup of the project is taken, uploaded or restored.
 StatusOr<FileLock> LockBackups(const LocalState& state, const std::string& project);

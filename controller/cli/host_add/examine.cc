@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "common/base/words.h"
-#include "common/rpc/addresses.h"
 #include "controller/cli/local/login.h"
 
 namespace drover::cli::host_add {
@@ -82,7 +81,7 @@ Status FindController(const Setup& setup, Host& host, const Tell& tell) {
   const std::vector<std::string> candidates =
       CandidateAddresses(setup.addresses, setup.fleet, host.shell.client_address());
   for (const std::string& candidate : candidates) {
-    for (const std::string& address : rpc::SplitAddresses(candidate)) {
+    for (const std::string& address : SplitList(candidate)) {
       DROVER_ASSIGN_OR_RETURN(
           const Values answer,
           host.shell.Run("probe", setup.fleet.ca_digest + " " + address + "\n"));

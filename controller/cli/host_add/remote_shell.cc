@@ -11,9 +11,9 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
-#include <sstream>
 #include <utility>
 
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 #include "controller/cli/host_add/embedded.h"
 
@@ -102,15 +102,7 @@ StatusOr<std::string> RemoteShell::Exchange(std::string_view first, std::string_
   return MakeStatus(StatusCode::kCancelled, "interrupted");
 }
 
-Values RemoteShell::Answer() const {
-  Values values;
-  std::istringstream lines(received_);
-  for (std::string line; std::getline(lines, line);) {
-    const size_t equals = line.find('=');
-    if (equals != std::string::npos) values[line.substr(0, equals)] = line.substr(equals + 1);
-  }
-  return values;
-}
+Values RemoteShell::Answer() const { return SplitAssignments(received_); }
 
 Status RemoteShell::Open(const SshProgram& ssh, const std::string& destination, bool may_prompt,
                          Millis patience) {

@@ -40,7 +40,7 @@ local::Arguments SshArguments(const SshProgram& ssh, const std::string& destinat
 }
 
 std::string LastLineOf(const std::string& output) {
-  const std::string text = output.substr(0, output.find_last_not_of(" \r\n") + 1);
+  const std::string text = Trimmed(output);
   return text.substr(text.rfind('\n') + 1);
 }
 

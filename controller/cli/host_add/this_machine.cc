@@ -8,9 +8,9 @@
 
 #include <array>
 #include <optional>
-#include <sstream>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 #include "controller/cli/local/programs.h"
 
@@ -32,13 +32,7 @@ std::optional<SudoUser> SudoUserOf(const Environment& env) {
 }
 
 local::ProcessVariables VariablesOfProcess(const std::string& directory) {
-  local::ProcessVariables variables;
-  std::istringstream entries(ReadFile(directory + "/environ").value_or(""));
-  for (std::string entry; std::getline(entries, entry, '\0');) {
-    const size_t equals = entry.find('=');
-    if (equals != std::string::npos) variables[entry.substr(0, equals)] = entry.substr(equals + 1);
-  }
-  return variables;
+  return SplitAssignments(ReadFile(directory + "/environ").value_or(""), '\0');
 }
 
 // The variables with which the user called the sudo that started this program.

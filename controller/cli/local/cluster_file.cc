@@ -6,7 +6,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <sstream>
 #include <utility>
 
 #include "common/base/local_state.h"
@@ -102,9 +101,8 @@ std::string WithCommentsOf(const std::string& old, const std::string& fresh) {
     return line;
   };
   std::multimap<std::string, std::pair<std::string, std::string>> comments;
-  std::istringstream old_lines(old), fresh_lines(fresh);
-  std::string above, result;
-  for (std::string line; std::getline(old_lines, line);) {
+  std::string above;
+  for (const std::string& line : SplitLines(old)) {
     if (bare(line).empty() || line.starts_with('#')) {
       above += line + "\n";
     } else {
@@ -113,12 +111,10 @@ std::string WithCommentsOf(const std::string& old, const std::string& fresh) {
            {std::exchange(above, ""), line.substr(std::min(line.find(" #"), line.size()))}});
     }
   }
-  for (std::string line; std::getline(fresh_lines, line);) {
+  return Joined(SplitLines(fresh), "\n", [&](const std::string& line) {
     auto known = comments.extract(bare(line));
-    result += (result.empty() ? "" : "\n") +
-              (known ? known.mapped().first + line + known.mapped().second : line);
-  }
-  return result;
+    return known ? known.mapped().first + line + known.mapped().second : line;
+  });
 }
 
 // Changes the value of one top-level key, and keeps the text of the others.

@@ -4,11 +4,11 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <sstream>
 #include <system_error>
 #include <utility>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "controller/cli/local/policy.h"
 
 namespace drover::cli::local {
@@ -54,8 +54,7 @@ bool IsSameEngine(const std::string& one, const std::string& other) {
 }  // namespace
 
 std::string FindInPath(const std::string& name, const std::string& search_path) {
-  std::istringstream directories(search_path);
-  for (std::string directory; std::getline(directories, directory, ':');) {
+  for (const std::string& directory : Split(search_path, ':')) {
     std::string path = directory + "/" + name;
     if (directory.starts_with('/') && IsFile(path) && ::access(path.c_str(), X_OK) == 0)
       return path;
@@ -124,13 +123,7 @@ StatusOr<bool> SaveVariables(const LocalState& state, const ProcessVariables& va
 }
 
 ProcessVariables SavedVariables(const LocalState& state) {
-  ProcessVariables variables;
-  std::istringstream lines(ReadFile(state.Path(kVariablesFile)).value_or(""));
-  for (std::string line; std::getline(lines, line);) {
-    const size_t equals = line.find('=');
-    if (equals != std::string::npos) variables[line.substr(0, equals)] = line.substr(equals + 1);
-  }
-  return variables;
+  return SplitAssignments(ReadFile(state.Path(kVariablesFile)).value_or(""));
 }
 
 void TrackDockerConfig(const LocalState& state, bool rollout_open) {

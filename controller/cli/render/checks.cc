@@ -1,7 +1,6 @@
 #include "controller/cli/render/checks.h"
 
 #include <algorithm>
-#include <sstream>
 #include <string>
 
 #include <set>
@@ -44,8 +43,8 @@ void AppendCheckRemedy(Lines& out, const std::string& remedy, const View& view) 
   const size_t script = remedy.find("\n\n");
   AppendWrapped(out, "remedy: " + remedy.substr(0, script), kTextColumn + 2, Tone::kPlain, view);
   if (script == std::string::npos) return;
-  std::istringstream lines(Sanitize(remedy.substr(script + 1)) + "\n\n");
-  for (std::string line; std::getline(lines, line);) out.push_back(Line(line).KeepWhole());
+  for (const std::string& line : SplitLines(Sanitize(remedy.substr(script + 1)) + "\n\n"))
+    out.push_back(Line(line).KeepWhole());
 }
 
 void AppendCheck(Lines& out, const v1::CheckResult& check, const View& view) {

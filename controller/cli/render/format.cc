@@ -17,13 +17,6 @@ std::string Word(const std::string& name, const std::string& prefix) {
   return word;
 }
 
-std::string Lower(std::string text) {
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return text;
-}
-
 }  // namespace
 
 Millis Span(Time earlier, Time later) { return std::max(Millis(0), later - earlier); }

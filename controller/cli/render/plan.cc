@@ -116,12 +116,9 @@ void AppendBatches(Lines& out, const v1::Plan& plan, const View& view) {
 
 void AppendCompanions(Lines& out, const v1::Plan& plan, const View& view) {
   if (plan.companions().empty()) return;
-  std::string text = "then companions ";
-  for (int i = 0; i < plan.companions_size(); ++i) {
-    const v1::PlannedMember& companion = plan.companions(i);
-    text += (i == 0 ? "" : ", ") + MemberName(companion.member()) + " to " +
-            Sanitize(companion.to_image());
-  }
+  std::string text = "then companions " + Joined(plan.companions(), ", ", [](const auto& one) {
+                       return MemberName(one.member()) + " to " + Sanitize(one.to_image());
+                     });
   text += ": pulled with the nodes' images";
   if (plan.companions_size() > 1) text += "; all stop, one starts, then the others";
   AppendWrapped(out, text, 0, Tone::kPlain, view);

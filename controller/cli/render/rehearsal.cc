@@ -22,8 +22,7 @@ Line Verdict(const v1::RehearsedIndex& index) {
 
 // Of a node's log several lines.
 void AppendText(Lines& out, const std::string& text, const View& view) {
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitLines(text)) {
     AppendWrapped(out, Sanitize(line), 4, Tone::kPlain, view);
   }
 }

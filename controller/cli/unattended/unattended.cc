@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 
+#include "common/base/words.h"
 #include "controller/cli/backup/backup.h"
 #include "controller/cli/commands/rollouts/keep_backups.h"
 #include "controller/cli/commands/rollouts/plan.h"
@@ -156,10 +157,7 @@ int Urgency(const RunFailure& failure) {
   }
 }
 
-std::string InOneLine(std::string text) {
-  for (size_t at = 0; (at = text.find('\n', at)) != std::string::npos;) text.replace(at, 1, "; ");
-  return Sanitize(text);
-}
+std::string InOneLine(const std::string& text) { return Sanitize(Replaced(text, "\n", "; ")); }
 
 }  // namespace
 

@@ -1,7 +1,6 @@
 #include "controller/cli/watch/screen.h"
 
-#include <sstream>
-
+#include "common/base/words.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -16,8 +15,7 @@ void Screen::Draw(const std::string& text, int columns) {
   std::string frame;
   if (!began_) frame += "\x1b[?25l";
   if (rows_ > 0) frame += "\x1b[" + std::to_string(rows_) + "A\r";
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitLines(text)) {
     // Behind a full row, that would erase its last character.
     const int width = DisplayWidth(Sanitize(line));
     frame += line + (columns > 0 && width > 0 && width % columns == 0 ? "\n" : "\x1b[K\n");

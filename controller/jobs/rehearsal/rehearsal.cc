@@ -199,10 +199,7 @@ void DescribeNode(const std::string& id, const Match& match, const Version& to,
   // It is no client of other clusters, whatever the snapshot's settings say.
   if (ParseVersion(plan->current_version).value_or(to).major >= 2)
     plan->settings["node.roles"] = "cluster_manager,data,ingest";
-  std::string repo_paths;
-  for (const std::string& path : match.node->repo_paths) {
-    repo_paths += (repo_paths.empty() ? "" : ",") + path;
-  }
+  const std::string repo_paths = Joined(match.node->repo_paths, ",");
   if (!repo_paths.empty()) plan->settings["path.repo"] = repo_paths;
   AddCommonSettings(id, *match.node, plan);
   // Of object stores: where they are and, by variables, who may read them.

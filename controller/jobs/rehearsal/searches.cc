@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
-#include <sstream>
 #include <string_view>
 
 #include "common/base/json_depth.h"
@@ -96,8 +95,7 @@ StatusOr<Search> SearchAt(const std::string& name, const std::string& path,
 
 std::string ParametersOf(const Search& search, const char* names, bool matching) {
   std::vector<std::string> kept;
-  std::istringstream all(search.parameters);
-  for (std::string one; std::getline(all, one, '&');) {
+  for (const std::string& one : Split(search.parameters, '&')) {
     if (RE2::FullMatch(one.substr(0, one.find('=')), names) == matching) kept.push_back(one);
   }
   return Joined(kept, "&");

@@ -133,9 +133,7 @@ std::vector<CopyObstacle> FindCopyObstacles(const std::string& index, const json
     const auto set = settings.find(obstacle.setting);
     if (set == settings.end() || (obstacle.value != nullptr && set->second != obstacle.value))
       continue;
-    std::string advice = obstacle.advice;
-    if (const size_t at = advice.find("INDEX"); at != std::string::npos)
-      advice.replace(at, 5, UrlWord(index));
+    const std::string advice = Replaced(obstacle.advice, "INDEX", UrlWord(index));
     found.push_back({obstacle.why, advice + " (" + obstacle.setting + ")"});
   }
   if (const std::string source = ValueIn(settings, "index.ingestion_source.type");

@@ -10,16 +10,12 @@
 namespace drover::opensearch {
 namespace {
 
-bool Contains(const std::string& text, const char* part) {
-  return text.find(part) != std::string::npos;
-}
-
 bool IsTls(const Transfer& transfer) { return transfer.url.rfind("https://", 0) == 0; }
 
 // Newer versions of libcurl call an unusable client key a bad argument.
 int CurlCodeOf(const Transfer& transfer) {
   const bool is_bad_key = transfer.curl_code == CURLE_BAD_FUNCTION_ARGUMENT &&
-                          Contains(transfer.curl_detail, "private key");
+                          transfer.curl_detail.contains("private key");
   return is_bad_key ? CURLE_SSL_CERTPROBLEM : transfer.curl_code;
 }
 
@@ -33,7 +29,7 @@ std::string Authority(const rollout::ClusterSpec& spec) {
 
 std::string DescribeCertificate(const Transfer& transfer, const rollout::ClusterSpec& spec) {
   // libcurl compares names itself; newer versions do so before they report OpenSSL's result.
-  if (Contains(transfer.curl_detail, "subject name")) {
+  if (transfer.curl_detail.contains("subject name")) {
     return "its certificate is for another name or address (" + transfer.curl_detail +
            "); it has " + transfer.certificate_names +
            ": set tls.server_name to one of these names" +
@@ -64,10 +60,10 @@ std::string DescribeCertificate(const Transfer& transfer, const rollout::Cluster
 // The server ended the TLS session with an alert about our certificate, or nothing where it did
 // not.
 std::string DescribeAlert(const Transfer& transfer, const rollout::ClusterSpec& spec) {
-  if (!Contains(transfer.curl_detail, "alert")) return "";
-  if (!Contains(transfer.curl_detail, "certificate") &&
-      !Contains(transfer.curl_detail, "unknown ca") &&
-      !Contains(transfer.curl_detail, "handshake failure")) {
+  if (!transfer.curl_detail.contains("alert")) return "";
+  if (!transfer.curl_detail.contains("certificate") &&
+      !transfer.curl_detail.contains("unknown ca") &&
+      !transfer.curl_detail.contains("handshake failure")) {
     return "";
   }
   if (spec.tls.client_certificate.empty()) {
@@ -82,9 +78,9 @@ std::string SchemeSetting(const rollout::ClusterSpec& spec, const std::string& s
 }
 
 std::string DescribeHandshake(const Transfer& transfer, const rollout::ClusterSpec& spec) {
-  if (Contains(transfer.curl_detail, "wrong version number") ||
-      Contains(transfer.curl_detail, "packet length too long") ||
-      Contains(transfer.curl_detail, "http request")) {
+  if (transfer.curl_detail.contains("wrong version number") ||
+      transfer.curl_detail.contains("packet length too long") ||
+      transfer.curl_detail.contains("http request")) {
     return std::string("it does not use TLS: change ") +
            (rollout::UsesAgents(spec) ? "" : "https:// ") + "to " + SchemeSetting(spec, "http");
   }

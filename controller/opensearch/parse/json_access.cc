@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "common/base/json_depth.h"
+#include "common/base/words.h"
 
 namespace drover::opensearch {
 namespace {
@@ -10,21 +11,6 @@ namespace {
 const nlohmann::json& Nothing() {
   static const nlohmann::json nothing;
   return nothing;
-}
-
-std::vector<std::string> Split(const std::string& text) {
-  std::vector<std::string> parts;
-  size_t begin = 0;
-  while (begin <= text.size()) {
-    size_t end = text.find(',', begin);
-    if (end == std::string::npos) end = text.size();
-    const size_t first = text.find_first_not_of(' ', begin);
-    if (first < end) {
-      parts.push_back(text.substr(first, text.find_last_not_of(' ', end - 1) - first + 1));
-    }
-    begin = end + 1;
-  }
-  return parts;
 }
 
 }  // namespace
@@ -77,7 +63,7 @@ double Number(const nlohmann::json& value) {
 bool Truth(const nlohmann::json& value) { return Text(value) == "true"; }
 
 std::vector<std::string> Texts(const nlohmann::json& value) {
-  if (value.is_string()) return Split(value.get_ref<const std::string&>());
+  if (value.is_string()) return SplitList(value.get_ref<const std::string&>());
   std::vector<std::string> texts;
   if (!value.is_array()) return texts;
   for (const nlohmann::json& item : value) texts.push_back(Text(item));
@@ -93,9 +79,7 @@ void Flatten(const nlohmann::json& value, const std::string& prefix,
     return;
   }
   if (value.is_array()) {
-    std::string joined;
-    for (const std::string& text : Texts(value)) joined += (joined.empty() ? "" : ",") + text;
-    flat[prefix] = joined;
+    flat[prefix] = Joined(Texts(value), ",");
     return;
   }
   if (!value.is_null()) flat[prefix] = Text(value);

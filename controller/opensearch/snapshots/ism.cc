@@ -118,9 +118,7 @@ struct IsmBatch {
 };
 
 std::string IsmTargets(const std::vector<std::string>& indices) {
-  std::string targets;
-  for (const std::string& index : indices) targets += (targets.empty() ? "" : ",") + Escape(index);
-  return targets;
+  return Joined(indices, ",", Escape);
 }
 
 std::vector<IsmBatch> MakeIsmBatches(const IsmAssignments& assignments) {

@@ -108,9 +108,7 @@ std::string NamesOf(const rollout::RestorePlan& plan) {
 // cluster carries this one out in no case, as no index can be without its number of shards
 // (RestoreService.updateIndexSettings).
 bool AreKept(RestClient& client, const std::string& path, const std::vector<std::string>& indices) {
-  std::string names;
-  for (const std::string& index : indices) names += (names.empty() ? "" : ",") + index;
-  const json body = {{"indices", names},
+  const json body = {{"indices", Joined(indices, ",")},
                      {"include_global_state", false},
                      {"include_aliases", false},
                      {"partial", false},

@@ -3,24 +3,10 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/words.h"
+
 namespace drover::rollout {
 namespace {
-
-// "a, b,": the words between the commas.
-std::vector<std::string> Words(const std::string& text) {
-  constexpr char kSpace[] = " \t";
-  std::vector<std::string> words;
-  for (size_t at = 0; at <= text.size();) {
-    const size_t end = std::min(text.find(',', at), text.size());
-    const std::string word = text.substr(at, end - at);
-    const size_t first = word.find_first_not_of(kSpace);
-    if (first != std::string::npos) {
-      words.push_back(word.substr(first, word.find_last_not_of(kSpace) - first + 1));
-    }
-    at = end + 1;
-  }
-  return words;
-}
 
 // Whether `text` is like `pattern`, in which a * stands for anything.
 bool IsLike(const std::string& pattern, const std::string& text) {
@@ -81,7 +67,7 @@ bool FiltersAllow(const std::map<std::string, std::string>& settings, const std:
                   const NodeView& node) {
   bool may_include = true, included = false;
   for (const auto& [name, value] : settings) {
-    const std::vector<std::string> words = Words(value);
+    const std::vector<std::string> words = SplitList(value);
     if (!IsFilter(prefix, name) || words.empty()) continue;
     const size_t dot = name.find('.', prefix.size());
     const std::string group = name.substr(prefix.size(), dot - prefix.size());

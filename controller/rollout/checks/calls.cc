@@ -54,9 +54,7 @@ std::string PutClusterSettings(const std::string& kind, const SettingValues& set
 
 std::string PutIndexSettings(const std::vector<std::string>& indices,
                              const SettingValues& settings) {
-  std::string names;
-  for (const std::string& index : indices) names += (names.empty() ? "" : ",") + UrlWord(index);
-  return "PUT " + names + "/_settings " + Object(settings);
+  return "PUT " + Joined(indices, ",", UrlWord) + "/_settings " + Object(settings);
 }
 
 std::string PutRepository(const std::string& name, const std::string& type,

@@ -1,6 +1,7 @@
 #include "controller/rollout/checks/mounts.h"
 
 #include <algorithm>
+#include "common/base/words.h"
 #include "controller/model/version.h"
 
 namespace drover::rollout {
@@ -41,10 +42,8 @@ std::vector<std::string> DataPaths(const ServiceView& service, const NodeView* n
 
 std::string SeveralFolders(const std::string& name, const std::vector<std::string>& paths) {
   if (paths.size() < 2) return "";
-  std::string list;
-  for (const std::string& path : paths) list += (list.empty() ? "" : ", ") + path;
-  return name + " keeps its data in " + std::to_string(paths.size()) + " directories (" + list +
-         ")";
+  return name + " keeps its data in " + std::to_string(paths.size()) + " directories (" +
+         Joined(paths, ", ") + ")";
 }
 
 bool IsCopied(const PlanRequest& request, const std::string& from_version, const NodeView& node) {

@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/recreate.h"
@@ -118,16 +119,16 @@ void LookAtService(const CheckInput& in, const MemberSpec& place,
 Finding Summarize(const PlanRequest& request, const RecreateFindings& found) {
   std::vector<Problem> evidence;
   std::vector<std::string> remedies;
-  std::string remedy;
+
   for (const auto* problems : {&found.harms, &found.losses, &found.unknown, &found.changes}) {
     for (const Problem& problem : *problems) {
       evidence.push_back(problem);
       if (evidence.size() > kMostDifferences || std::ranges::count(remedies, problem.remedy) > 0)
         continue;
       remedies.push_back(problem.remedy);
-      remedy += (remedy.empty() ? "" : "; ") + problem.remedy;
     }
   }
+  const std::string remedy = Joined(remedies, "; ");
   const std::string all = Join(MergeEqualFindings(evidence), kMostDifferences);
   if (!found.harms.empty()) return Block(all, remedy, kFinalHarm);
   if (!found.losses.empty())

@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -44,15 +45,9 @@ Roles NextRoles(const Match& match) {
   return match.node->roles;
 }
 
-std::string Listed(const Roles& roles) {
-  std::string text;
-  for (const std::string& role : roles) text += (text.empty() ? "" : ",") + role;
-  return text;
-}
-
 std::string Exchanged(Roles roles, const std::string& from, const std::string& to) {
   std::replace(roles.begin(), roles.end(), from, to);
-  return std::string(kNodeRoles) + "=" + Listed(roles);
+  return std::string(kNodeRoles) + "=" + Joined(roles, ",");
 }
 
 bool HasSearchableSnapshots(const ClusterObservation& cluster) {
@@ -82,7 +77,7 @@ Problem ProblemOf(const CheckInput& in, const Match& match, const Version& from,
                              ", and do not restart before the upgrade: " + from.ToString() +
                              " does not support the warm role";
   if (mixed) {
-    return {match.Name() + " combines the search role with other roles (" + Listed(next) +
+    return {match.Name() + " combines the search role with other roles (" + Joined(next, ",") +
                 "): " + to.ToString() + " does not start with that combination",
             remedy};
   }

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
@@ -112,11 +113,7 @@ std::string Lifted(const std::string& index, const AllocationSettings& settings)
 }
 
 std::string Shown(const AllocationSettings& settings) {
-  std::string text;
-  for (const auto& [name, value] : settings) {
-    text += (text.empty() ? "" : ", ") + name + "=" + value;
-  }
-  return text;
+  return Joined(settings, ", ", [](const auto& one) { return one.first + "=" + one.second; });
 }
 
 Problem OfIndex(const CheckInput& in, const IndexView& index) {

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/booting_node.h"
 #include "controller/rollout/health/retrying.h"
@@ -185,9 +186,7 @@ void OnGateContainer(Engine& e, int i, const ContainerSeen& seen) {
 }
 
 std::string NamesOf(const Engine& e, const std::vector<int>& members) {
-  std::string names;
-  for (int i : members) names += (names.empty() ? "" : ", ") + e.planned(i).name;
-  return names;
+  return Joined(members, ", ", [&e](int i) { return e.planned(i).name; });
 }
 
 bool EnsureGroup(Engine& e) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/printed_commands.h"
+#include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/removed_settings.h"
@@ -333,10 +334,9 @@ StatusOr<PlanRequest> FirstHop(const PlanRequest& wanted, const ClusterSpec& spe
   PlanRequest request = wanted;
   request.to_version = hops.front().to;
   if (hops.size() > 1) request.final_version = wanted.to_version;
-  const size_t version = request.image.find(kVersionMark);
-  if (version != std::string::npos) {
+  if (request.image.contains(kVersionMark)) {
     request.image_pattern = wanted.image;
-    request.image.replace(version, sizeof(kVersionMark) - 1, request.to_version);
+    request.image = Replaced(request.image, kVersionMark, request.to_version);
   } else if (hops.size() > 1 && !request.image.empty()) {
     return InvalidArgument(
         "--image " + wanted.image + " is a single image, but the upgrade to " + wanted.to_version +

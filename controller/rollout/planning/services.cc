@@ -4,6 +4,7 @@
 #include <map>
 
 #include "common/base/printed_commands.h"
+#include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/grouping.h"
 #include "controller/rollout/planning/planned_members.h"
@@ -12,11 +13,6 @@ namespace drover::rollout {
 namespace {
 
 constexpr char kHostMark[] = "{host}";
-
-std::string Replaced(std::string text, const std::string& mark, const std::string& by) {
-  if (const size_t at = text.find(mark); at != std::string::npos) text.replace(at, mark.size(), by);
-  return text;
-}
 
 const ContainerView* ContainerOf(const std::vector<HostView>& hosts, const MemberSpec& member) {
   const auto host = std::find_if(hosts.begin(), hosts.end(),

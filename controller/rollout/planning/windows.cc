@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/base/words.h"
+
 namespace drover::rollout {
 const OpenTime* NextOpening(const OpenTimes& open, Time now, Millis takes) {
   const auto found = std::find_if(open.times.begin(), open.times.end(), [&](const OpenTime& time) {
@@ -17,10 +19,7 @@ std::string ClockText(int minutes) {
 }
 
 std::string Describe(const Window& window) {
-  std::string text;
-  for (const int day : window.days) {
-    text += (text.empty() ? "" : ", ") + std::string(kDayNames.at(static_cast<size_t>(day)));
-  }
+  const std::string text = Joined(window.days, ", ", [](size_t day) { return kDayNames.at(day); });
   return text + " " + ClockText(window.from) + "–" + ClockText(window.to) + " " + window.zone;
 }
 

@@ -1,7 +1,8 @@
 #include "controller/rollout/planning/zones.h"
 
 #include <map>
-#include <sstream>
+
+#include "common/base/words.h"
 
 namespace drover::rollout {
 namespace {
@@ -23,12 +24,7 @@ std::string SettingOf(const ClusterObservation& cluster, const std::string& name
 }  // namespace
 
 std::vector<std::string> AwarenessAttributes(const ClusterObservation& cluster) {
-  std::vector<std::string> attributes;
-  std::istringstream list(SettingOf(cluster, kAwarenessSetting));
-  for (std::string attribute; std::getline(list >> std::ws, attribute, ',');) {
-    attributes.push_back(attribute);
-  }
-  return attributes;
+  return SplitList(SettingOf(cluster, kAwarenessSetting));
 }
 
 std::string ForcedValuesSetting(const std::string& attribute) {

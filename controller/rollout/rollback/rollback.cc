@@ -29,9 +29,7 @@ std::string Stranded(const ClusterObservation& cluster, const std::set<std::stri
 }
 
 std::string Names(const Plan& plan, const std::vector<size_t>& members) {
-  std::string names;
-  for (const size_t i : members) names += (names.empty() ? "" : ", ") + plan.members[i].name;
-  return names;
+  return Joined(members, ", ", [&plan](size_t i) { return plan.members[i].name; });
 }
 
 std::string Stopped(const Rollout& rollout, const BackupSet& backups) {

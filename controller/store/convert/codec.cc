@@ -1,7 +1,8 @@
 #include "controller/store/convert/codec.h"
 
 #include <map>
-#include <sstream>
+
+#include "common/base/words.h"
 
 namespace drover::store::codec {
 
@@ -82,8 +83,7 @@ std::vector<Field> FieldsNamed(const Proto& message, std::string_view names) {
       {"Wait.before", "previous_condition"}};
   const google::protobuf::Descriptor* type = message.GetDescriptor();
   std::vector<Field> fields;
-  std::istringstream list{std::string(names)};
-  for (std::string name; std::getline(list >> std::ws, name, ',');) {
+  for (std::string name : SplitList(names)) {
     if (name.ends_with('_')) name.pop_back();
     const auto other = kStoredAs.find(std::string(type->name()) + "." + name);
     Field field = type->FindFieldByName(other == kStoredAs.end() ? name : other->second);

@@ -4,9 +4,9 @@
 
 #include <array>
 #include <charconv>
-#include <sstream>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/store/postgres/settings.h"
 
 namespace drover::store {
@@ -20,10 +20,7 @@ constexpr int kBinaryFormat = 1;
 constexpr Millis kPollSlice{50};
 
 std::string OnOneLine(const char* text) {
-  std::istringstream words(text == nullptr ? "" : text);
-  std::string line;
-  for (std::string word; words >> word;) line += (line.empty() ? "" : " ") + word;
-  return line;
+  return Joined(SplitList(text == nullptr ? "" : text, " \t\r\n"), " ");
 }
 
 }  // namespace

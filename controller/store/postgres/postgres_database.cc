@@ -4,8 +4,9 @@
 #include <array>
 #include <mutex>
 #include <optional>
-#include <sstream>
 #include <string_view>
+
+#include "common/base/words.h"
 
 namespace drover::store {
 namespace {
@@ -24,12 +25,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kSchemaWo
 }};
 
 std::string InPostgresWords(std::string script) {
-  for (const auto& [from, to] : kSchemaWords) {
-    for (size_t at = script.find(from); at != std::string::npos;
-         at = script.find(from, at + to.size())) {
-      script.replace(at, from.size(), to);
-    }
-  }
+  for (const auto& [from, to] : kSchemaWords) script = Replaced(script, from, to);
   return script;
 }
 
@@ -92,8 +88,7 @@ std::unique_ptr<Query> PostgresDatabase::Prepare(const std::string& sql) {
 }
 
 void PostgresDatabase::Execute(const std::string& script) {
-  std::istringstream statements(InPostgresWords(script));
-  for (std::string sql; std::getline(statements >> std::ws, sql, ';');) queued_.push_back({sql});
+  for (const std::string& sql : SplitList(InPostgresWords(script), ";")) queued_.push_back({sql});
   Flush(kSlowAnswerTimeout);
 }
 

@@ -3,10 +3,11 @@
 #include <arpa/inet.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <map>
-#include <sstream>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "controller/store/postgres/libpq.h"
 
 namespace drover::store {
@@ -29,11 +30,7 @@ bool IsThisMachine(const std::string& host) {
 }
 
 bool AreAllThisMachine(const std::string& hosts) {
-  std::istringstream list(hosts);
-  for (std::string host; std::getline(list, host, ',');) {
-    if (!IsThisMachine(host)) return false;
-  }
-  return true;
+  return std::ranges::all_of(SplitLines(hosts, ','), IsThisMachine);
 }
 
 }  // namespace

@@ -4,10 +4,10 @@
 
 #include <optional>
 #include <set>
-#include <sstream>
 
 #include "common/base/files.h"
 #include "common/base/time.h"
+#include "common/base/words.h"
 #include "common/yaml/yaml_file.h"
 #include "controller/cli/control.h"
 
@@ -50,8 +50,7 @@ Status SetSoak(const std::string& name, const std::string& text, v1::WaveSpec* w
 // Nothing where the text is no such list: it is the name of a file then.
 std::optional<v1::CampaignOptions> ParseList(const std::string& text) {
   v1::CampaignOptions options;
-  std::istringstream parts(text);
-  for (std::string part; std::getline(parts, part, ',');) {
+  for (const std::string& part : SplitLines(text, ',')) {
     v1::WaveSpec* const wave = options.add_waves();
     if (part == "rest") continue;
     const auto amount = ParseAmount(part);
@@ -68,11 +67,7 @@ std::string PlaceOf(const std::string& file, const YAML::Node& node) {
 
 Status CheckKeys(const std::string& file, const YAML::Node& map,
                  const std::set<std::string>& keys) {
-  std::string expected;
-  for (const std::string& key : keys) {
-    if (!expected.empty()) expected += ", ";
-    expected += key;
-  }
+  const std::string expected = Joined(keys, ", ");
   if (!map.IsMap()) return InvalidArgument(PlaceOf(file, map) + "expected a map with " + expected);
   for (const auto& entry : map) {
     const auto key = entry.first.as<std::string>();

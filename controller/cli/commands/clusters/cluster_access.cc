@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/host_add/this_machine.h"
@@ -30,8 +31,7 @@ std::string AskForPath(Environment& env, const std::string& prompt) {
   *env.err << Sanitize(prompt) << ": " << std::flush;
   std::string path;
   std::getline(*env.in, path);
-  path.erase(path.find_last_not_of(" \r") + 1);
-  return path;
+  return Trimmed(path);
 }
 
 // `label` is part of the first line of its PEM block.

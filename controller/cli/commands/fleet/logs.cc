@@ -1,5 +1,6 @@
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/render/text.h"
 
@@ -12,21 +13,9 @@ struct LogArgs {
   bool follow = false;
 };
 
-std::vector<std::string> Split(const std::string& text) {
-  std::vector<std::string> parts(1);
-  for (const char c : text) {
-    if (c == '/') {
-      parts.emplace_back();
-    } else {
-      parts.back() += c;
-    }
-  }
-  return parts;
-}
-
 Exit RunLogs(Session& session, const LogArgs& args) {
-  const std::vector<std::string> parts = Split(args.service);
-  if (parts.size() != 3 || parts[0].empty() || parts[1].empty() || parts[2].empty()) {
+  const std::vector<std::string> parts = Split(args.service, '/');
+  if (parts.size() != 3 || Joined(parts, "/") != args.service) {
     return session.Fail("`" + args.service +
                         "`: expected HOST/PROJECT/SERVICE, for example h1/search/opensearch; "
                         "drover host show HOST lists them");

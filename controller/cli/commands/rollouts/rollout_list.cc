@@ -1,12 +1,12 @@
 #include "controller/cli/commands/rollouts/rollout_list.h"
 
 #include <algorithm>
-#include <cctype>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
@@ -28,11 +28,8 @@ struct RolloutListArgs {
 };
 
 // "ROLLED-BACK" becomes "rolled_back".
-std::string StateKey(std::string name) {
-  for (char& c : name) {
-    c = c == '-' || c == ' ' ? '_' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  return name;
+std::string StateKey(const std::string& name) {
+  return Replaced(Replaced(Lower(name), "-", "_"), " ", "_");
 }
 
 Status AddStateFilter(const std::string& name, v1::ListRolloutsRequest* request) {

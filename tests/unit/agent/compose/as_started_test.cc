@@ -1,6 +1,7 @@
 // Compose is run as whoever started a service ran it: same folder, files, env files, environment.
 #include "agent/compose/project/accounts.h"
 #include "agent/compose/project/operator_environment.h"
+#include "common/base/words.h"
 #include "tests/unit/agent/compose/host_fixture.h"
 
 namespace drover::agent {

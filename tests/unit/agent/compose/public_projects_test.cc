@@ -10,6 +10,7 @@
 
 #include "agent/compose/compose_verbs.h"
 #include "agent/compose/project/compose_cli.h"
+#include "common/base/words.h"
 #include "tests/unit/agent/compose/fake_command_runner.h"
 #include "tests/unit/agent/compose/fake_engine.h"
 #include "tests/unit/agent/compose/temp_folder.h"
