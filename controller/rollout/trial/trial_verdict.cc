@@ -74,9 +74,11 @@ StartCheck JudgeFailure(const TrialRun& run, const TrialRun& current, bool is_ru
   if (!run.omitted.empty() && current.outcome != TrialOutcome::kStarted)
     return {Verdict::kNotChecked, failure};
   if (IsCausedByIsolation(errors)) {
-    failure = "without a network, " + failure;
-    const bool is_excused = !is_running || IsCausedByIsolation(ErrorsOf(current));
-    return {is_excused ? Verdict::kNotChecked : Verdict::kBlock, failure};
+    if (is_running && !IsCausedByIsolation(ErrorsOf(current)))
+      return {Verdict::kBlock, "without a network, " + failure};
+    return {Verdict::kNotChecked,
+            "it cannot start without a network, which no trial has. That is no fault; the usual "
+            "cause is an address or _site_ in network.host"};
   }
   if (HasFailed(current) && current.omitted.empty() && IsFaultOfConfiguration(errors) &&
       IsFaultOfConfiguration(ErrorsOf(current))) {
