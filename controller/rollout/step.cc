@@ -212,11 +212,14 @@ struct Dispatch {
     if (std::holds_alternative<TrialStart>(verb)) return;  // it has an event of its own
     const std::string text = OperationInWords(verb) + (ok ? " is done" : " failed: " + end.message);
     if (!ok && !IsNews(e, o.member, text)) return;
-    e.Say("operation.ended", text, o.member,
-          {{"verb", VerbName(verb)},
-           {"operation", o.id.str()},
-           {"state", ok ? "SUCCEEDED" : "FAILED"},
-           {"took_ms", std::to_string((end.ended_at - end.started_at).count())}});
+    std::map<std::string, std::string> fields = {
+        {"verb", VerbName(verb)},
+        {"operation", o.id.str()},
+        {"state", ok ? "SUCCEEDED" : "FAILED"},
+        {"took_ms", std::to_string((end.ended_at - end.started_at).count())}};
+    if (const auto* pull = std::get_if<PullImage>(&verb); pull != nullptr && pull->local)
+      fields["local"] = "true";
+    e.Say("operation.ended", text, o.member, std::move(fields));
   }
 
   // Another controller has taken over. The operation stays outstanding: it is neither ordered again

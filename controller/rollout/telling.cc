@@ -61,7 +61,7 @@ void SayWait(Engine& e, int slot, const Wait& wait) {
   std::map<std::string, std::string> fields = {{"since", FormatTime(wait.since)},
                                                {"ends_when", EndsWhen(wait)}};
   if (wait.until) fields["until"] = FormatTime(*wait.until);
-  if (wait.ends_when.kind == WaitKind::kOperation ||
+  if (wait.ends_when.kind == WaitKind::kOperation || wait.ends_when.kind == WaitKind::kCopy ||
       (wait.ends_when.kind == WaitKind::kNodeJoins && e.member(slot).join_fault.empty()))
     fields["routine"] = "true";
   const std::string who = slot == kOwnSlot ? "" : e.planned(slot).name + " ";

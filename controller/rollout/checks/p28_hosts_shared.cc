@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/model/local_host.h"
 #include "controller/model/restart_command.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
@@ -54,8 +55,9 @@ void AddPolicies(const CheckInput& in, std::vector<Problem>* notes) {
   for (const Match& match : in.matches) {
     if (match.service == nullptr || !match.service->container) continue;
     const std::string& policy = match.service->container->restart_policy;
-    if (policy.empty()) unknown.push_back(match.Name());
-    if (policy == "no") without.push_back(match.Name());
+    const std::string name = IsOnLocalHost(in.spec) ? match.spec->service : match.Name();
+    if (policy.empty()) unknown.push_back(name);
+    if (policy == "no") without.push_back(name);
   }
   if (!without.empty()) {
     notes->push_back({"no restart policy: " + Join(without) +

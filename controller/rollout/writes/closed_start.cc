@@ -66,7 +66,9 @@ Flow OpenNodes(Engine& e) {
   if (closed.empty()) return Flow::kProceed;
   if (AwaitAllAgents(e) == Flow::kWait) return Flow::kWait;
   e.r().progress_at.reset();
-  e.Say("rollback.opening", "Restarting " + NamesOf(e, closed) + ", open to clients");
+  e.Say("rollback.opening",
+        std::string(closed.size() == 1 ? "Restarting the node" : "Restarting the nodes") +
+            ", open to clients");
   for (const int i : closed) {
     e.EndCell(i, Cell::kRecover);
     e.EnterStep(i, MemberStep::kStop);

@@ -83,14 +83,15 @@ TEST_F(FactsTest, AWaitIsPrintedInFullOnlyWhenItChanges) {
     log.Remember(step);
     return Print(step, view_);
   };
-  const auto is_short = HasSubstr("Drover waits as before, and times out in 5 min\n");
+  const auto is_short =
+      HasSubstr("Drover waits for the disk of search as before, and times out in 5 min\n");
   EXPECT_THAT(print("the disk of 697ebfc37982"), HasSubstr("the disk of search"));
   EXPECT_THAT(print("the disk of 697ebfc37982"), is_short);
   EXPECT_THAT(print("the disk of 697ebfc37982"), is_short);
   EXPECT_THAT(print("a snapshot"), HasSubstr("a snapshot"));
   EXPECT_THAT(print("the disk of 697ebfc37982"), HasSubstr("the disk of search"));
   log.Remember({Line("    waits for the agent"), Line("    of h2; this ends when it connects")});
-  EXPECT_THAT(print("the agent of h2"), is_short);
+  EXPECT_THAT(print("the agent of h2"), HasSubstr("the agent of h2 as before, and times out in"));
 }
 
 TEST_F(FactsTest, StatusNamesAWaitThatLasts) {

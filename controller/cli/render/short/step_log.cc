@@ -64,7 +64,8 @@ std::optional<FinishedStep> StepOfEvent(const v1::Event& event, const v1::Rollou
   }
   if (kind == "operation.ended" && EventField(event, "verb") == "PullImage" &&
       EventField(event, "state") == "SUCCEEDED" && !rollout.repair()) {
-    return {{"Pulled the image of " + service}};
+    return {
+        {(EventField(event, "local").empty() ? "Pulled" : "Found") + (" the image of " + service)}};
   }
   const std::string to = EventField(event, "to");
   if (kind != "member.step" || to == "FAILED" || to == "PENDING") return std::nullopt;

@@ -37,7 +37,8 @@ v1::Rollout WaitLog::Shorten(v1::Rollout rollout, const View& view) {
     if (wait.fixed_length() || !is_repeated(wait.reason())) return;
     const auto left = std::chrono::ceil<std::chrono::seconds>(ToTime(wait.until()) - view.now);
     waiter.mutable_wait()->set_reason(
-        "waits as before" + (left.count() > 0 ? ", and times out in " + Brief(left) : ""));
+        wait.reason().substr(0, wait.reason().find_first_of(":;")) + " as before" +
+        (left.count() > 0 ? ", and times out in " + Brief(left) : ""));
   };
   shorten(rollout);
   for (v1::MemberProgress& node : *rollout.mutable_members()) shorten(node);
