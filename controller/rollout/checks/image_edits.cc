@@ -5,6 +5,7 @@
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -68,9 +69,8 @@ std::string BuildRemedy(const CheckInput& in, const Match& match) {
       service.compose.empty()
           ? "cd " + ShellWord(match.project->working_dir) + " && " + ComposeCommand(match.host)
           : ShellCommand(service.compose);
-  return "change the Dockerfile or its build arguments" +
-         std::string(has_version_tag ? ", and the tag in the Compose file," : "") + " to " +
-         version + ". Then keep the running image for a rollback, and build the new one, on " +
+  return HowToRebuild(version) + (has_version_tag ? ", and the tag in the Compose file too" : "") +
+         ". Then keep the running image for a rollback, and build the new one, on " +
          match.spec->host +
          (service.unset_variables.empty()
               ? ""

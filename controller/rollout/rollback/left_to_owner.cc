@@ -30,7 +30,7 @@ void AddDockerfiles(const Plan& plan, const World& world, std::vector<Problem>* 
   }
   if (places.empty()) return;
   left->push_back({"Drover does not edit the Dockerfile of " + Join({places.begin(), places.end()}),
-                   "set it, or its build arguments, to " + plan.Target() +
+                   HowToRebuild(plan.Target()) +
                        " before the next build, which would otherwise change the version again"});
 }
 

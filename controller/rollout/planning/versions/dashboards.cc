@@ -60,10 +60,6 @@ std::string VersionedImage(const FoundDashboards& dashboards) {
   return has_true_tag && ParseVersion(ParseImage(image).tag + ".0.0") ? image : "";
 }
 
-std::string HowToRebuild(const std::string& version) {
-  return "set its Dockerfile, or its build arguments, to " + version;
-}
-
 void AddMismatch(const ClusterSpec& spec, const World& world, const FoundDashboards& dashboards,
                  std::vector<DashboardsMismatch>* found) {
   const auto& [service, view, is_companion, is_ours] = dashboards;

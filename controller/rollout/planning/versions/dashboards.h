@@ -30,6 +30,11 @@ DashboardsOwner OwnerOf(const ClusterSpec& spec, const World& world, const std::
 
 bool WorksWith(const Version& dashboards, const Version& nodes);
 
+// Drover reads neither the Dockerfile nor the arguments.
+inline std::string HowToRebuild(const std::string& version) {
+  return "have the Dockerfile, or its build arguments and their variables in .env, name " + version;
+}
+
 struct IncompatibleDashboards {
   Application service;  // with the image in its Compose file
   std::string runs;     // "Dashboards 2.17.1, which does not work with 3.0.0"
