@@ -189,19 +189,18 @@ std::string CostText(const v1::SnapshotCost& cost) {
   return text + " (" + cost.basis() + ")";
 }
 
-void AppendHops(Lines& out, const v1::Plan& plan, const View& view) {
+void AppendHops(Lines& out, const v1::Plan& plan, const View& view, int indent, int column) {
   const bool several = plan.hops_size() > 1;
   if (!several && (plan.hops_size() == 0 || plan.hops(0).needs().empty())) return;
-  constexpr int kNeedColumn = 7;
   for (int i = 0; i < plan.hops_size(); ++i) {
     const v1::Hop& hop = plan.hops(i);
-    Line head(several ? "hop " + std::to_string(i + 1) : "hop");
-    head.To(kNeedColumn).Add(Versions(hop.from_version(), hop.to_version()), Tone::kBold);
+    Line head = Line(std::string(indent, ' ') + (several ? "hop " + std::to_string(i + 1) : "hop"));
+    head.To(column).Add(Versions(hop.from_version(), hop.to_version()), Tone::kBold);
     if (several && i == 0) head.Add("   this plan");
     out.push_back(head);
     for (const v1::HopNeed& need : hop.needs()) {
       const bool to_do = need.kind() != v1::HOP_NEED_KIND_NO_RETURN;
-      AppendWrapped(out, need.text(), kNeedColumn, to_do ? Tone::kWarn : Tone::kPlain, view);
+      AppendWrapped(out, need.text(), column, to_do ? Tone::kWarn : Tone::kPlain, view);
     }
   }
   out.emplace_back();

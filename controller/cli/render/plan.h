@@ -15,7 +15,7 @@ size_t HostCount(const v1::Plan& plan);
 std::string CostText(const v1::SnapshotCost& cost);
 
 // The way, where it has several hops or one of them needs something.
-void AppendHops(Lines& out, const v1::Plan& plan, const View& view);
+void AppendHops(Lines& out, const v1::Plan& plan, const View& view, int indent = 0, int column = 7);
 
 // True where StartRollout would refuse the plan because of a check.
 bool IsBlocked(const v1::Plan& plan);

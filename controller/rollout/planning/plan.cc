@@ -214,8 +214,8 @@ Status AddHops(const World& world, Plan* plan) {
     // All nodes stop together, so there is no last one to pause before.
     for (Hop& hop : plan->hops) {
       if (hop.needs.empty() || hop.needs.back().kind != HopNeedKind::kNoReturn) continue;
-      hop.needs.back().text = "point of no return: " + hop.from + " cannot open the data after " +
-                              hop.to + ", so a rollback restores a backup";
+      hop.needs.back().text =
+          hop.from + " cannot open the data after " + hop.to + ", so a rollback restores a backup";
     }
     return OkStatus();
   }

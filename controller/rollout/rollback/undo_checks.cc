@@ -197,8 +197,7 @@ Finding WayHolds(const Plan& plan, const World& world) {
     for (const PlannedMember& member : plan.members) ids.insert(member.node_id);
     const std::string obstacle = RebuildObstacle(world.cluster, ids, plan.request.to_version);
     if (obstacle.empty()) return Pass("every shard is started, its primary too, on an old node");
-    return Block(obstacle,
-                 "finish the upgrade, or create a new plan: " + printed::RollbackOf(undo.rollout));
+    return Block(obstacle, "finish the upgrade, or create a new plan: " + CommandToRepeat(plan));
   }
   if (const std::string missing = MissingCopies(plan, world); !missing.empty()) {
     return Block("the volume backup " + CopiesOf(plan) + " is gone: of " + missing,
@@ -209,8 +208,7 @@ Finding WayHolds(const Plan& plan, const World& world) {
   }
   if (undo.KeepsWrites()) return Pass("each host has its volume backup");
   if (const std::string why = WhyNotLossless(plan, {}, world); !why.empty()) {
-    return Block(why,
-                 "create a new plan, which shows the loss: " + printed::RollbackOf(undo.rollout));
+    return Block(why, "create a new plan, which shows the loss: " + CommandToRepeat(plan));
   }
   if (undo.lossy) return Warn(undo.loss, "continue only if you accept this loss");
   return Pass(undo.loss);

@@ -185,6 +185,12 @@ CheckResult CheckRevertLoss(const Plan& plan, const World& world) {
       is_counted ? WrittenSince(*undo.operations, world.cluster) : std::nullopt;
   if (!undo.lossy || written == 0) return JudgeWrites(title, Pass("there are none"));
   if (plan.request.discard_writes) return JudgeWrites(title, Pass("they are discarded"));
+  for (const PlannedMember& node : plan.members) {
+    if (written || (world.Host(node.host) != nullptr && world.Host(node.host)->connected)) continue;
+    return JudgeWrites(title, Block("whether clients have reached " + node.name +
+                                        " is unknown while its agent is not connected",
+                                    "try again when " + node.host + " is back"));
+  }
   return JudgeWrites(
       title, Block(std::string(written ? "clients have" : "clients may have") +
                        " written since the rollback, and a revert loses those writes",

@@ -219,9 +219,10 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
                 (plan.repository().empty() ? "setup " : "create ") + plan.cluster());
   if (plan.has_min_healthy_time()) row("Watch", WatchInWords(plan));
   for (const std::string& line : plan.no_return()) row("Warning", line, Tone::kWarn);
-  if (const Millis expected = ToMillis(plan.expected()); expected >= kLongRollout) {
+  // The downtime of such a rollback is its duration.
+  if (!view.in_fleet && !plan.undoes().empty() && plan.strategy() == v1::STRATEGY_FULL) return;
+  if (const Millis expected = ToMillis(plan.expected()); expected >= kLongRollout)
     row("Duration", "about " + std::to_string(expected.count() / 60'000) + " min in all");
-  }
 }
 
 }  // namespace
@@ -244,7 +245,7 @@ Lines RenderShortPlan(const v1::Plan& plan, const View& given) {
   Lines out{Line(PlanTitle(plan), Tone::kBold), Line()};
   const auto row = [&](const std::string& label, const std::string& value,
                        Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
-  AppendHops(out, plan, view);
+  AppendHops(out, plan, view, 2, kValueColumn);
   std::vector<std::string> notes(plan.target_notes().begin(), plan.target_notes().end());
   if (plan.undoes().empty()) row("Target", Joined(std::exchange(notes, {}), "; "));
   if (!IsBlocked(plan)) AppendWhatChanges(out, plan, view);
