@@ -275,7 +275,8 @@ bool Oracle::CheckSuccess(const std::string& command, const Result& result) {
   }
   if (rule == Rule::kUpgrade || rule == Rule::kRevert) rolled_back_at_.reset();
   CheckImages(rule, goal, output);
-  if (result.exit == kProblems && absl::StrContains(output, "The retained data has the rest"))
+  if (result.exit == kProblems &&
+      absl::StrContains(output, "The retained data has what is missing"))
     return true;
   // A restart does not bring back what was missing before it.
   Judge(Rule::kLoss, MissingDocuments() <= (goal.version.empty() ? missing_before_ : 0),

@@ -182,7 +182,7 @@ TEST(ShortScreens, AnEndingGivesTheDowntimeOfADataMoveToo) {
   };
   EXPECT_THAT(ending(), HasSubstr("Search was down for 29 s, from 1970-01-01 00:01:40Z to "
                                   "1970-01-01 00:02:09Z. Before that, the data move caused 41 s"));
-  EXPECT_THAT(ending(), HasSubstr("Clients were writing to logs. Those that do not retry"));
+  EXPECT_THAT(ending(), HasSubstr("There were writes to logs. Clients that do not retry"));
   rollout.set_repair(true);
   rollout.clear_summary();
   EXPECT_THAT(ending(), HasSubstr("Search is up, on 2.19.4. The data move caused 41 s"));

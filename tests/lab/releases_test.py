@@ -124,7 +124,7 @@ class LongReleasesTest(SafeguardCase):
             self.assertEqual(len(self.leftovers("SNAPSHOT")), 1)
         self.tags[NEW] = NEW
         self.says(night, 0, "exclude .drover-kept", "removed snapshot")
-        self.says((*night, "--unattended"), 0, "kept volume backup", "kept snapshot")
+        self.says((*night, "--unattended", "--verbose"), 0, "kept volume backup", "kept snapshot")
         self.call("DELETE", "/large")
         space = os.statvfs(disk)
         (disk / "other").write_bytes(bytes((space.f_bavail - space.f_blocks * 4 // 100) * space.f_frsize))

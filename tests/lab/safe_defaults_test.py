@@ -46,7 +46,7 @@ class OneHostTest(ServingCase):
                 self.call("PUT", "/p_2", {"aliases": {"pages": {}}})
         with repeating(write_and_fail_a_rebuild):
             self.says(UPGRADE, "alias pages took writes", "data stream events took writes",
-                      "Search was down for", "Clients were writing to logs.", status=PROBLEMS)
+                      "Search was down for", "There were writes to logs.", status=PROBLEMS)
         self.assertEqual(self.transient(), TRANSIENT)
 
         self.says(("rollback", ".", "--yes"), "Search was down for")

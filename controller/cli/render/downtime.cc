@@ -25,9 +25,9 @@ std::string DowntimeTimes(const v1::Rollout& rollout, Time now) {
 std::string MissedWrites(const v1::Rollout& rollout) {
   const v1::Downtime& down = rollout.summary().downtime();
   if (!down.has_ended_at() || down.written_indexes().empty()) return "";
-  return "Clients were writing to " +
+  return "There were writes to " +
          NearestInWords({down.written_indexes().begin(), down.written_indexes().end()}, "") +
-         ". Those that do not retry have missed their writes of that time.";
+         ". Clients that do not retry have missed those of that time.";
 }
 
 }  // namespace drover::cli

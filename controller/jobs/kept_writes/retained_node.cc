@@ -33,6 +33,7 @@ Status WhyEnded(const fleet::RehearsalView& view) {
   std::string cause =
       view.oom_killed ? "it was killed for lack of memory" : health::RootCause(view.log);
   if (cause.empty() && !view.log.empty()) cause = view.log.back();
+  cause = cause.substr(0, cause.find(" (resource="));  // Lucene repeats the path there
   return FailedPrecondition("its temporary node has exited with code " +
                             std::to_string(view.exit_code) + (cause.empty() ? "" : ": " + cause));
 }

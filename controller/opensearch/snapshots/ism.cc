@@ -321,7 +321,8 @@ std::vector<std::string> DescribeDueDeletions(const IsmAssignments& due) {
   sentences.reserve(indices.size());
   for (const auto& [policy, names] : indices) {
     sentences.push_back("ISM: policy " + policy + " would delete " +
-                        rollout::Join(names, names.size()) + " at once, so it is not attached");
+                        rollout::Join(names, kMaxNamesInIsmReport) +
+                        " at once, so it is not attached");
   }
   return sentences;
 }

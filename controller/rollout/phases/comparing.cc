@@ -5,6 +5,7 @@
 #include <memory>
 #include "common/base/words.h"
 #include "controller/model/ism_index.h"
+#include "controller/model/plugin_objects.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/gate/majors.h"
@@ -208,6 +209,11 @@ std::vector<std::string> CompareContents(Engine& e, const World& world, const In
   if (!same.empty()) lines.push_back(Routine(e, "as before: " + Join(same, 7)));
   if (!deleted.empty())
     lines.push_back("deleted by " + WhoDeletes(world) + ": " + Join(deleted, kMostObjects));
+  const auto is_migrated = [&e](const std::string& one) {
+    return !e.plan().companions.empty() && HasSavedObjects(Replaced(one, "alias ", ""));
+  };
+  if (std::erase_if(changed, is_migrated) > 0)
+    lines.push_back(Routine(e, "Dashboards has moved its saved objects to a new index"));
   if (!changed.empty()) lines.push_back("changed: " + Join(changed, kMostObjects));
   if (!missing.empty()) {
     lines.push_back("missing: " + Join(missing, kMostObjects));
@@ -242,6 +248,7 @@ std::string ExplainFewerDocuments(const Engine& e, const std::string& index,
                           now != world.contents.marks.indexes.end() &&
                           before.marks.indexes.contains(index);
   const uint64_t operations = is_counted ? OperationsOn(index, now->second, before.marks) : 0;
+  if (e.r().writes.AreUnkept()) return "the rollback has not kept its writes";
   if (operations == 0) return "check whether clients deleted them";
   return "clients have made " + std::to_string(operations) +
          (operations == 1 ? " write or deletion" : " writes or deletions") + " in it since";

@@ -29,7 +29,7 @@ void AddKeptWrites(Engine& e, const std::string& what) {
     e.r().outcome.push_back(DescribeCopy(writes));
   e.r().outcome.append_range(writes.copy().notes);
   if (!writes.copy().of_plugins.empty()) {
-    e.r().outcome.push_back("as in the backup, because they belong to their version: " +
+    e.r().outcome.push_back("These indexes of plugins and Dashboards are as in the backup: " +
                             Join(writes.copy().of_plugins, 20));
   }
 }

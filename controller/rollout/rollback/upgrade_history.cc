@@ -392,7 +392,7 @@ std::map<std::string, BackupVerdict> UpgradeHistory::JudgeBackups(
     } else if (newer.others.insert(&OriginOf(one)); newer.others.size() > keep) {
       verdict = {true, "no rollback needs it, and newer backups exist"};
     } else {
-      verdict.reason = "it is one of the newest backups that no rollback needs";
+      verdict.reason = "no rollback needs it, but it is among the newest";
     }
     newer.any = true;
   }

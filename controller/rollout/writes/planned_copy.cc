@@ -229,7 +229,7 @@ std::vector<std::string> DescribeUnkeptWrites(const Rollout& rollout) {
     add("cannot be kept: ", writes.copy().losses);
   } else if (HasEnded(rollout.phase) && HasReplacedData(rollout) && undo && undo->KeepsWrites() &&
              writes.AreUnkept()) {
-    lines = {DescribeCopy(writes) + " The retained data has the rest."};
+    lines = {DescribeCopy(writes) + " The retained data has what is missing."};
     add("not kept: ", writes.copy().losses);
   }
   return lines;

@@ -4,6 +4,7 @@
 #include <string>
 #include <tuple>
 
+#include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -70,9 +71,11 @@ class BackupRemoval {
       again = tried_.size() > before;
     }
     for (const v1::JudgedBackup& one : listed.kept()) {
-      if (unattended_ || session_.options().verbose)
+      if (session_.options().verbose)
         session_.Say("kept " + DescribeJudged(one, request_.cluster()));
     }
+    if (unattended_ && !session_.options().verbose && !listed.kept().empty())
+      session_.Say("kept " + Count(listed.kept().size(), "backup") + "; --verbose says why");
     return complete_;
   }
 
