@@ -17,6 +17,7 @@
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/writes/automatic_revert.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::api {
 namespace {
@@ -404,8 +405,11 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   if (std::ranges::count(rollout.members, rollout::Security::kUnknown,
                          &rollout::MemberState::new_security) < std::ssize(rollout.members))
     out->set_changes_security(true);
-  out->set_cluster_health(rollout.health);
-  out->set_changed_settings(ChangedSettings(rollout));
+  // Both were last seen before the nodes were closed.
+  if (!IsClosed(rollout)) {
+    out->set_cluster_health(rollout.health);
+    out->set_changed_settings(ChangedSettings(rollout));
+  }
   for (const rollout::PendingUndo& undo : rollout.hooks.pending) {
     if (undo.due_since) UndoToProto(rollout, undo, out->add_pending_undo());
   }

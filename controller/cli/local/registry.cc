@@ -77,7 +77,11 @@ Status EnsureLogin(Session& session, const ClusterFile& file, bool probe) {
                           !IsBusy(session.connection(), file.name);
     if (refusal.text.empty() && !replaces) return OkStatus();
   }
-  return AskForLogin(session, file);
+  const Status login = AskForLogin(session, file);
+  if (login.ok() || given || session.local()->asks_for_password) return login;
+  // Such a command also shows what needs no login.
+  session.Say("warning: " + Message(login), Tone::kWarn);
+  return OkStatus();
 }
 
 Status AskForLogin(Session& session, const ClusterFile& file) {

@@ -191,7 +191,9 @@ Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clus
         Line(NodeCount(cluster)),
         Line(Sanitize(cluster.repository())),
         Line(cluster.active_rollout().empty() ? "-" : Sanitize(cluster.active_rollout())),
-        Line(Sanitize(ClusterProblems(cluster)), Tone::kBad)};
+        ClusterProblems(cluster).empty() && cluster.health() == "yellow"
+            ? Line("replicas are unassigned", Tone::kDim)
+            : Line(Sanitize(ClusterProblems(cluster)), Tone::kBad)};
     if (labelled) row.insert(row.end() - 1, Line(LabelWords(cluster.labels())));
     if (patches) {
       const std::string none = cluster.has_held_back_patch() ? "held back"

@@ -61,9 +61,16 @@ void JudgeSilentCluster(const std::vector<Match>& matches, const World& world, C
                 : fault == AccessFault::kClientCertificate ? "refuses Drover's certificate"
                 : fault == AccessFault::kLocalFile         ? "could not be asked"
                                                            : "does not answer Drover";
-    if (down > 0)
-      out->text += "; " + std::to_string(down) + " of " + std::to_string(all) + " nodes " +
-                   (down == 1 ? "is" : "are") + " down";
+    const auto closed = std::ranges::count_if(matches, [&world](const Match& match) {
+      const auto& container = JudgedContainer(match, world);
+      return container && container->closed && container->state == "running";
+    });
+    for (const auto& [nodes, are] :
+         {std::pair(down - closed, " down"), {closed, " closed to clients"}}) {
+      if (nodes > 0)
+        out->text += "; " + std::to_string(nodes) + " of " + std::to_string(all) +
+                     (nodes == 1 ? " nodes is" : " nodes are") + are;
+    }
     // With live-restore, their containers may still run.
     const auto without_engine = std::ranges::count_if(matches, [&world](const Match& match) {
       const HostView* host = world.Host(match.spec->host);
