@@ -86,8 +86,9 @@ class DifferenceJudge {
   }
 
   void Setting(const Difference& difference, bool loss) {
-    // Only the first start of a cluster reads it. P33 reports its lack.
-    if (difference.name == kAdminPassword && !loss && !data_.empty()) return;
+    if (difference.name == kAdminPassword && !loss)
+      return Add(&found_.changes, difference.name + " would change, but admin keeps its password",
+                 "only the first start of a cluster reads it, so log in with the present one");
     Add(loss ? &found_.losses : &found_.changes, difference.name + BothSides(difference),
         difference.fix.empty()
             ? "if a change is not intended, make the Compose file match the running container"
