@@ -166,6 +166,14 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
       session.Show(response.plan(), local::PlanLines(response.plan(), session.OutView()));
   if (exit != Exit::kOk) return exit;
   if (IsBlocked(response.plan())) return Exit::kRefused;
+  v1::GetControllerResponse controller;
+  if (session
+          .Call(session.connection().fleet(), &v1::FleetService::Stub::GetController,
+                v1::GetControllerRequest(), controller)
+          .ok() &&
+      !controller.page().empty())
+    session.Say("To start it in the web UI: " + Sanitize(controller.page()) + "/#/plan/" +
+                response.plan().id());
   session.Say(session.options().verbose
                   ? "nothing was changed; start it with: drover apply " + response.plan().id()
                   : kDryRunEnding);
