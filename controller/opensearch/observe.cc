@@ -395,7 +395,6 @@ std::optional<bool> ObserveWhetherEmpty(RestClient& client) {
   return true;
 }
 
-// The IDs are those of OpenSearch's Metadata and IndexMetadata classes.
 StatusOr<rollout::ClusterObservation> ObserveDisks(RestClient& client) {
   rollout::ClusterObservation cluster;
   DROVER_ASSIGN_OR_RETURN(cluster.nodes, ObserveNodes(client));
@@ -406,6 +405,7 @@ StatusOr<rollout::ClusterObservation> ObserveDisks(RestClient& client) {
   return cluster;
 }
 
+// The IDs are those of OpenSearch's Metadata and IndexMetadata classes.
 StatusOr<std::string> ObserveWriteBlocks(RestClient& client) {
   DROVER_ASSIGN_OR_RETURN(
       const nlohmann::json json,

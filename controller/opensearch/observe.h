@@ -27,7 +27,7 @@ StatusOr<std::vector<rollout::NodeView>> ObserveNodesWithPlugins(RestClient& cli
 StatusOr<rollout::HealthView> ObserveHealth(RestClient& client);
 StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bool shards);
 
-// See ClusterApi::IsEmpty and WriteBlocks.
+// See ClusterApi::ObserveDisks, IsEmpty and WriteBlocks.
 StatusOr<rollout::ClusterObservation> ObserveDisks(RestClient& client);
 std::optional<bool> ObserveWhetherEmpty(RestClient& client);
 StatusOr<std::string> ObserveWriteBlocks(RestClient& client);
