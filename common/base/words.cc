@@ -83,6 +83,11 @@ std::string Joined(const std::vector<std::string>& parts, const std::string& bet
   return absl::StrJoin(parts, between);
 }
 
+std::string Count(uint64_t count, const std::string& noun) {
+  const char* plural = noun.ends_with("x") || noun.ends_with("ch") ? "es" : "s";
+  return std::to_string(count) + " " + noun + (count == 1 ? "" : plural);
+}
+
 std::string Times(int64_t count) { return count == 1 ? "once" : std::to_string(count) + " times"; }
 
 std::string Sentences(const std::string& first, const std::string& second) {

@@ -38,6 +38,9 @@ std::string Joined(const Range& items, const std::string& between, Text text = {
 // "a", "a and b", "a, b and c".
 std::string ListInWords(const std::vector<std::string>& parts);
 
+// "1 node", "3 nodes", "2 indexes".
+std::string Count(uint64_t count, const std::string& noun);
+
 // "once", "3 times".
 std::string Times(int64_t count);
 

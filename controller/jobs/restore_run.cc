@@ -16,10 +16,6 @@ using Ticks = std::chrono::steady_clock;
 // Looks that may fail in a row before the stream gives up; a restore itself goes on.
 constexpr int kMaxLostAnswers = 10;
 
-std::string Number(size_t count, const std::string& thing) {
-  return std::to_string(count) + " " + thing + (count == 1 ? "" : "es");
-}
-
 void AddMissingPipelines(opensearch::ClusterApi& api, const std::vector<std::string>& indices,
                          std::vector<std::string>* sentences) {
   const auto missing = api.MissingPipelines(indices);
@@ -114,7 +110,7 @@ Found RestoreRun::Do(pb::RestoreProgress* message) {
       step_ = Step::kBegin;
       if (order_.leftovers.empty()) return Do(message);
       if (const Status status = DeleteAll(order_.leftovers); !status.ok()) return Failed(status);
-      message->set_text("deleted " + Number(order_.leftovers.size(), "index") +
+      message->set_text("deleted " + drover::Count(order_.leftovers.size(), "index") +
                         " that an earlier test restore left behind");
       return Found::Message();
     case Step::kBegin:
@@ -191,8 +187,8 @@ Found RestoreRun::Begin(pb::RestoreProgress* message) {
   }
   step_ = Step::kWatch;
   moved_at_ = Ticks::now();
-  message->set_text("restores " + Number(order_.plan.indices.size(), "index") + " of snapshot " +
-                    order_.plan.snapshot +
+  message->set_text("restores " + drover::Count(order_.plan.indices.size(), "index") +
+                    " of snapshot " + order_.plan.snapshot +
                     (order_.plan.global_state ? " and the cluster's global state" : ""));
   return Found::Message();
 }

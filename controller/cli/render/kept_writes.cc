@@ -22,17 +22,14 @@ Lines RenderKeptWrites(const control::v1::KeepWritesResponse& ending, const std:
       superseded.push_back(std::to_string(index.superseded()) + " in " + index.name());
     if (index.was_deleted()) gone.push_back(index.name());
     if (index.reason().empty()) continue;
-    const std::string count = index.not_kept() == 0
-                                  ? "some changes"
-                                  : std::to_string(index.not_kept()) +
-                                        (index.not_kept() == 1 ? " document" : " documents");
+    const std::string count =
+        index.not_kept() == 0 ? "some changes" : Count(index.not_kept(), "document");
     AppendWrapped(failures, "not kept: " + count + " of " + index.name() + ": " + index.reason(), 2,
                   Tone::kWarn, view);
   }
   AppendWrapped(out,
                 std::string(ending.is_complete() ? "Kept" : "Kept a part of") +
-                    " the writes since the backup: " + std::to_string(created) +
-                    (created == 1 ? " document" : " documents") + " created, " +
+                    " the writes since the backup: " + Count(created, "document") + " created, " +
                     std::to_string(updated) + " updated and " + std::to_string(deleted) +
                     " deleted.",
                 0, ending.is_complete() ? Tone::kGood : Tone::kWarn, view);

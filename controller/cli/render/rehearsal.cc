@@ -37,14 +37,6 @@ size_t CountOf(const ComparedRequests& requests, v1::ComparisonResult result) {
   return static_cast<size_t>(std::ranges::count(requests, result, &v1::ComparedRequest::result));
 }
 
-std::string SearchCount(size_t count) {
-  return std::to_string(count) + (count == 1 ? " search" : " searches");
-}
-
-std::string IndexCount(int count) {
-  return std::to_string(count) + (count == 1 ? " index" : " indexes");
-}
-
 // Those that were given come first.
 void AppendRequests(Lines& out, const v1::RehearsalComparison& comparison,
                     v1::ComparisonResult result, const View& view) {
@@ -84,8 +76,8 @@ std::string NotComparedInWords(const v1::RehearseResponse& all) {
   const size_t searches = CountOf(all.comparison().searches(), v1::COMPARISON_RESULT_NOT_COMPARED);
   const size_t writes = CountOf(all.comparison().writes(), v1::COMPARISON_RESULT_NOT_COMPARED);
   std::vector<std::string> parts;
-  if (indexes > 0) parts.push_back(IndexCount(indexes));
-  if (searches > 0) parts.push_back(SearchCount(searches));
+  if (indexes > 0) parts.push_back(Count(indexes, "index"));
+  if (searches > 0) parts.push_back(Count(searches, "search"));
   if (writes > 0) parts.push_back(Count(writes, "write"));
   return parts.empty() ? "" : "; not compared: " + ListInWords(parts);
 }
@@ -108,10 +100,11 @@ std::string ComparedInWords(const v1::RehearsalComparison& comparison, const std
   const bool has_records = counts.contains(v1::SEARCH_SOURCE_QUERY_INSIGHTS);
   std::vector<std::string> parts;
   if (!file.empty())
-    parts.push_back(SearchCount(counts[v1::SEARCH_SOURCE_GIVEN]) + " from " + file);
-  parts.push_back(SearchCount(counts[v1::SEARCH_SOURCE_MAPPINGS]) + " made from the mappings");
+    parts.push_back(Count(counts[v1::SEARCH_SOURCE_GIVEN], "search") + " from " + file);
+  parts.push_back(Count(counts[v1::SEARCH_SOURCE_MAPPINGS], "search") + " made from the mappings");
   if (has_records)
-    parts.push_back(SearchCount(counts[v1::SEARCH_SOURCE_QUERY_INSIGHTS]) + " from Query Insights");
+    parts.push_back(Count(counts[v1::SEARCH_SOURCE_QUERY_INSIGHTS], "search") +
+                    " from Query Insights");
   parts.push_back(Count(static_cast<size_t>(comparison.writes_size()) -
                             CountOf(comparison.writes(), v1::COMPARISON_RESULT_NOT_COMPARED),
                         "write"));
@@ -194,7 +187,7 @@ std::string RehearsalInWords(const v1::RehearseResponse& all) {
   const v1::RehearsalComparison& comparison = all.comparison();
   const auto failed =
       std::ranges::count(all.indexes(), v1::REHEARSAL_VERDICT_FAILED, &v1::RehearsedIndex::verdict);
-  if (failed > 0) return version + " could not open " + IndexCount(static_cast<int>(failed));
+  if (failed > 0) return version + " could not open " + Count(static_cast<int>(failed), "index");
   const auto finding = std::ranges::find(all.findings(), true, &v1::RehearsalFinding::fails);
   if (finding != all.findings().end() && !(finding->incomplete() && HasDifferences(all))) {
     return Sanitize((finding->incomplete() ? "not enough was compared (" + finding->subject() + ")"
@@ -210,13 +203,13 @@ std::string RehearsalInWords(const v1::RehearseResponse& all) {
   }
   if (!rejecting.empty())
     parts.push_back(version + " rejects writes to " +
-                    IndexCount(static_cast<int>(rejecting.size())));
+                    Count(static_cast<int>(rejecting.size()), "index"));
   if (differing > 0) {
-    parts.push_back(std::to_string(differing) + " of " + SearchCount(compared) +
+    parts.push_back(std::to_string(differing) + " of " + Count(compared, "search") +
                     (differing == 1 ? " differs on " : " differ on ") + version);
   }
   if (!parts.empty()) return Joined(parts, ", and ");
-  const std::string opens = version + " opens " + IndexCount(all.indexes_size());
+  const std::string opens = version + " opens " + Count(all.indexes_size(), "index");
   if (!all.place().has_current_version()) return opens + ", but no search was compared";
   if (all.verdict() != v1::REHEARSAL_VERDICT_PASSED)
     return opens + ", but none of the searches in the file could be compared";
@@ -224,7 +217,7 @@ std::string RehearsalInWords(const v1::RehearseResponse& all) {
          (CountOf(comparison.writes(), v1::COMPARISON_RESULT_SAME) > 0 ? " and accepts writes"
                                                                        : "") +
          (compared == 0 ? "; no search was compared"
-                        : "; " + SearchCount(compared) + " gave the same results") +
+                        : "; " + Count(compared, "search") + " gave the same results") +
          NotComparedInWords(all);
 }
 

@@ -216,8 +216,4 @@ std::string Sanitize(const std::string& text) {
   return out;
 }
 
-std::string Count(size_t n, const std::string& noun) {
-  return std::to_string(n) + " " + noun + (n == 1 ? "" : "s");
-}
-
 }  // namespace drover::cli

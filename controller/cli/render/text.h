@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
+
 namespace drover::cli {
 
 // Columns that a terminal uses for `text`, which holds no escape sequences.
@@ -31,9 +33,6 @@ int RowsOf(const std::string& printed, int columns);
 // `text` without control characters: what other machines wrote must not drive the terminal. Tabs
 // become a space; line feeds are kept.
 std::string Sanitize(const std::string& text);
-
-// "1 member", "3 members".
-std::string Count(size_t n, const std::string& noun);
 
 }  // namespace drover::cli
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/words.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/proto_time.h"
 #include "controller/jobs/messages.h"
@@ -17,10 +18,6 @@ using fleet::RehearsalView;
 
 constexpr Millis kQuietPull{15'000};
 constexpr size_t kLogLines = 12;
-
-std::string Number(size_t count) {
-  return std::to_string(count) + (count == 1 ? " index" : " indexes");
-}
 
 void Describe(const rollout::RehearsalPlan& plan, const std::string& container,
               pb::RehearsalPlace* place) {
@@ -194,8 +191,8 @@ Found RehearsalRun::Begin(pb::RehearseResponse* message) {
   since_ = Ticks::now();
   next_ = 0;
   return Tell("creating a node of " + version() + " on " + plan.host + ", based on " +
-                  plan.project + "/" + plan.service + ", for " + Number(plan.indices.size()) +
-                  " of " +
+                  plan.project + "/" + plan.service + ", for " +
+                  Count(plan.indices.size(), "index") + " of " +
                   (plan.IsOnCopy() ? "a copy of its data" : "snapshot " + plan.snapshot.name),
               message);
 }

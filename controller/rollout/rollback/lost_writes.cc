@@ -130,8 +130,7 @@ void KeepComparedObjects(const OperationCounts& from, OperationCounts* to) {
 }
 
 std::string LostWrites::CountInWords() const {
-  return (is_lower_bound ? "at least " : "") + std::to_string(count) +
-         (count == 1 ? " operation" : " operations");
+  return (is_lower_bound ? "at least " : "") + Count(count, "operation");
 }
 
 std::optional<LostWrites> FindLostWrites(const OperationCounts& at_stop,

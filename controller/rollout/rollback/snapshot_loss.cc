@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 
@@ -16,10 +17,6 @@ bool IsNewerThan(const Inventory& before, const Inventory& now, const std::strin
   if (const auto was = before.created.find(index); was != before.created.end())
     return was->second != created->second;
   return before.at != Time() && std::cmp_greater(created->second, ToUnixMillis(before.at));
-}
-
-std::string DocumentsInWords(uint64_t count) {
-  return std::to_string(count) + (count == 1 ? " document" : " documents");
 }
 
 }  // namespace
@@ -69,7 +66,7 @@ std::string DescribeFirstAttempt(const Undo& undo, const std::string& retained) 
   const uint64_t count = undo.documents_of_first_attempt;
   return "a revert returns the data from before rollback " + undo.first_attempt +
          (count == 0 ? ""
-                     : ", with about " + DocumentsInWords(count) + " that the snapshot lacks") +
+                     : ", with about " + Count(count, "document") + " that the snapshot lacks") +
          "; the data that this rollback replaces stays only in the leftover " + retained;
 }
 
@@ -96,11 +93,11 @@ std::string UnnamedLoss(const Inventory& expected, const Inventory& now, bool is
   const bool has_none = indexes != now.sections.end() && indexes->second == InventorySection();
   if (!is_same_cluster && (has_none || (is_all && !now.documents.empty()))) {
     loss += added == 0 ? ", and has no documents"
-                       : ", and all that it holds is lost: " + DocumentsInWords(added) + " so far";
+                       : ", and all that it holds is lost: " + Count(added, "document") + " so far";
   } else if (expected.documents.empty() || now.documents.empty()) {
     loss += "; the lost documents could not be counted";
   } else if (added > 0) {
-    loss += "; about " + DocumentsInWords(added) + " so far, and any updates and deletions";
+    loss += "; about " + Count(added, "document") + " so far, and any updates and deletions";
   }
   std::vector<std::string> closed = ClosedIndices(now);
   for (const std::string& index : ClosedIndices(expected)) {

@@ -91,8 +91,7 @@ std::optional<CheckResult> CheckFollowers(const Plan& plan, const World& world) 
   const int followed = world.cluster.replicated_indices.value_or(0);
   if (!plan.StopsAll() || followed == 0) return std::nullopt;
   return Result("P22", "Cross-cluster replication",
-                Warn("other clusters follow " + std::to_string(followed) +
-                         (followed == 1 ? " index" : " indexes") +
+                Warn("other clusters follow " + Count(followed, "index") +
                          " of this one, and would miss later writes without an error",
                      "GET _plugins/_replication/leader_stats names them. On each follower, stop "
                      "their replication now; afterwards, delete its copy and start it again"));

@@ -48,9 +48,7 @@ std::optional<uint64_t> OperationsToCopy(const Undo& undo, const WriteMarks& now
   return count;
 }
 
-std::string DescribeOperations(uint64_t count) {
-  return std::to_string(count) + (count == 1 ? " operation" : " operations");
-}
+std::string DescribeOperations(uint64_t count) { return Count(count, "operation"); }
 
 uint64_t OperationsOn(const std::string& name, const IndexMarks& index, const WriteMarks& before) {
   uint64_t count = 0;
@@ -210,8 +208,7 @@ std::string DescribeCopy(const RetainedWrites& writes) {
   if (is_whole && copy.copied + copy.deleted == 0)
     return "Kept every write since the backup." + objects;
   return std::string(is_whole ? "Kept every write" : "Kept a part of the writes") +
-         " since the backup: " + std::to_string(copy.copied) +
-         (copy.copied == 1 ? " document" : " documents") + " copied, and " +
+         " since the backup: " + Count(copy.copied, "document") + " copied, and " +
          std::to_string(copy.deleted) + " deleted." + objects;
 }
 

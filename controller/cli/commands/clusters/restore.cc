@@ -2,6 +2,7 @@
 #include <chrono>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/progress.h"
 #include "controller/cli/render/format.h"
@@ -31,10 +32,6 @@ struct DeleteArgs {
   std::string age;
   bool yes = false;
 };
-
-std::string CountedIndexes(int count) {
-  return std::to_string(count) + (count == 1 ? " index" : " indexes");
-}
 
 std::string HowFarOf(const v1::RestoreProgress& progress) {
   std::string text = HowFar(progress);
@@ -102,7 +99,7 @@ Exit Restore(Session& session, const RestoreArgs& args) {
   if (!planned.ok()) return session.Fail(planned);
   session.SayLines(Describe(plan, args));
   if (!session.Confirm(
-          "\nrestore " + CountedIndexes(plan.indices_size()) + " into " + args.cluster + " now?",
+          "\nrestore " + Count(plan.indices_size(), "index") + " into " + args.cluster + " now?",
           args.yes)) {
     session.Say("not started: nothing was changed");
     return Exit::kError;
@@ -144,7 +141,7 @@ Exit Prove(Session& session, const RestoreArgs& args) {
   if (!status.ok()) return session.Fail(status);
   const Exit exit = session.Show(all, RenderCounted(all.counted(), session.OutView()));
   if (exit == Exit::kOk) {
-    session.Say("test restore passed: " + CountedIndexes(all.counted_size()) + " of snapshot " +
+    session.Say("test restore passed: " + Count(all.counted_size(), "index") + " of snapshot " +
                     args.name + " restored completely",
                 Tone::kGood);
   }

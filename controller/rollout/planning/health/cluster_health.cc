@@ -5,6 +5,8 @@
 #include <map>
 #include <set>
 
+#include "common/base/words.h"
+
 namespace drover::rollout {
 namespace {
 
@@ -77,8 +79,7 @@ void JudgeSilentCluster(const std::vector<Match>& matches, const World& world, C
       return host != nullptr && host->connected && !host->engine_error.empty();
     });
     if (without_engine > 0)
-      out->text += "; the Docker Engine of " + std::to_string(without_engine) +
-                   (without_engine == 1 ? " node" : " nodes") + " is down";
+      out->text += "; the Docker Engine of " + Count(without_engine, "node") + " is down";
   }
 }
 
