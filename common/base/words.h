@@ -50,6 +50,9 @@ std::string Sentences(const std::string& first, const std::string& second);
 // "from replicas (tier 1)": a rollback method, and the value of --tier that selects it.
 std::string RollbackMethod(int64_t tier);
 
+// Letters to insert, drop, replace or swap with their neighbour (optimal string alignment).
+size_t EditDistance(const std::string& a, const std::string& b);
+
 // "a, b and 3 more": those first that begin most like `wanted`. There may be thousands.
 std::string NearestInWords(std::vector<std::string> names, const std::string& wanted);
 
