@@ -10,7 +10,7 @@ namespace {
 constexpr Millis kCreateTimeout{60'000};
 
 std::string ArchiveTarget(const std::string& id, const std::string& path) {
-  return "/containers/" + Escaped(id) + "/archive?path=" + Escaped(path);
+  return "/containers/" + UrlWord(id) + "/archive?path=" + UrlWord(path);
 }
 
 Status CompleteContainer(EngineApi* api, const std::string& id, const SplitRequest& split,
@@ -18,7 +18,7 @@ Status CompleteContainer(EngineApi* api, const std::string& id, const SplitReque
   for (const auto& [network, endpoint] : split.endpoints) {
     std::string body = R"({"Container":")";
     body.append(id).append(R"(","EndpointConfig":)").append(endpoint).append("}");
-    const std::string target = "/networks/" + Escaped(network) + "/connect";
+    const std::string target = "/networks/" + UrlWord(network) + "/connect";
     DROVER_RETURN_IF_ERROR(
         api->Open("POST", target, Within(kCreateTimeout), body, ApiVersion::kOwn).status());
   }
@@ -32,7 +32,7 @@ StatusOr<std::string> PostContainer(EngineApi* api, const std::string& name,
                                     const std::string& request) {
   const CallLimits limits = Within(kCreateTimeout);
   DROVER_ASSIGN_OR_RETURN(
-      auto created, api->Open("POST", "/containers/create?name=" + Escaped(name), limits, request,
+      auto created, api->Open("POST", "/containers/create?name=" + UrlWord(name), limits, request,
                               ApiVersion::kOwn));
   DROVER_ASSIGN_OR_RETURN(const std::string text, ReadAll(*created, limits));
   return ParseCreated(text);
@@ -47,7 +47,7 @@ StatusOr<std::string> CreateConnected(EngineApi* api, const std::string& name,
   DROVER_ASSIGN_OR_RETURN(std::string id, PostContainer(api, name, split.create));
   Status completed = CompleteContainer(api, id, split, files);
   if (completed.ok()) return id;
-  api->Open("DELETE", "/containers/" + Escaped(id), Within(kCreateTimeout)).IgnoreError();
+  api->Open("DELETE", "/containers/" + UrlWord(id), Within(kCreateTimeout)).IgnoreError();
   return completed;
 }
 
@@ -57,7 +57,7 @@ Status UploadFile(EngineApi* api, const std::string& id, const InlineFile& file)
 }
 
 StatusOr<std::string> DownloadDefinition(EngineApi* api, const std::string& id) {
-  const std::string target = "/containers/" + Escaped(id) + "/json";
+  const std::string target = "/containers/" + UrlWord(id) + "/json";
   DROVER_ASSIGN_OR_RETURN(const std::string text, api->Get(target, ApiVersion::kOwn));
   // From version 1.52, a configured MAC address looks like a generated one.
   DROVER_ASSIGN_OR_RETURN(const std::string older, api->Get(target));

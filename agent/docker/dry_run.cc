@@ -123,10 +123,10 @@ HttpAnswer DryRun::Create(const HttpRequest& request) {
   preview_.fields = FieldsOf(withheld);
   // Compose 2.26 names an external network by its ID.
   for (const auto& [network, endpoint] : body["NetworkingConfig"]["EndpointsConfig"].items())
-    AddEndpointFields(NetworkName(Escaped(network)), endpoint, &preview_.fields);
+    AddEndpointFields(NetworkName(UrlWord(network)), endpoint, &preview_.fields);
   const std::string mode = host.value("NetworkMode", "default");
   if (!mode.starts_with("container:")) {
-    AddEndpointFields(mode == "default" ? "bridge" : NetworkName(Escaped(mode)), json(),
+    AddEndpointFields(mode == "default" ? "bridge" : NetworkName(UrlWord(mode)), json(),
                       &preview_.fields);
   }
   if (const size_t at = request.target.find("name="); at != std::string::npos) {

@@ -32,24 +32,6 @@ bool OlderApi(const std::string& a, const std::string& b) {
 
 CallLimits Within(Millis timeout) { return {std::chrono::steady_clock::now() + timeout, nullptr}; }
 
-std::string Escaped(const std::string& text) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
-  std::string result;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool plain = (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z') ||
-                       (byte >= 'A' && byte <= 'Z') || c == '-' || c == '_' || c == '.' || c == '~';
-    if (plain) {
-      result += c;
-    } else {
-      result += '%';
-      result += kHex[byte >> 4];
-      result += kHex[byte & 15];
-    }
-  }
-  return result;
-}
-
 EngineApi::EngineApi(const std::string& socket_path)
     : socket_path_(socket_path), process_(socket_path) {}
 

@@ -10,11 +10,9 @@
 #include "agent/docker/engine.h"
 #include "agent/docker/engine_http.h"
 #include "agent/docker/engine_process.h"
+#include "common/base/quoting.h"
 
 namespace drover::agent {
-
-// A part of a request's target, percent-encoded.
-std::string Escaped(const std::string& text);
 
 CallLimits Within(Millis timeout);
 

@@ -99,33 +99,33 @@ class EngineClient final : public Engine {
   StatusOr<std::vector<ContainerSummary>> ListContainers(
       const std::vector<std::string>& labels) override {
     const std::string filters =
-        labels.empty() ? "" : "&filters=" + Escaped(FiltersJson({{"label", labels}}));
+        labels.empty() ? "" : "&filters=" + UrlWord(FiltersJson({{"label", labels}}));
     DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/containers/json?all=1" + filters));
     return ParseContainerList(text);
   }
 
   StatusOr<ContainerDetail> InspectContainer(const std::string& id) override {
     DROVER_ASSIGN_OR_RETURN(const std::string text,
-                            api_.Get("/containers/" + Escaped(id) + "/json", ApiVersion::kOwn));
+                            api_.Get("/containers/" + UrlWord(id) + "/json", ApiVersion::kOwn));
     return ParseContainer(text);
   }
 
   StatusOr<std::map<std::string, FileChange>> ListChanges(const std::string& id) override {
     const CallLimits limits = Within(kContainerTimeout);
     DROVER_ASSIGN_OR_RETURN(auto exchange,
-                            api_.Open("GET", "/containers/" + Escaped(id) + "/changes", limits));
+                            api_.Open("GET", "/containers/" + UrlWord(id) + "/changes", limits));
     DROVER_ASSIGN_OR_RETURN(const std::string text, ReadAll(*exchange, limits));
     return ParseChanges(text);
   }
 
   StatusOr<FileStat> StatFile(const std::string& id, const std::string& path) override {
-    const std::string target = "/containers/" + Escaped(id) + "/archive?path=" + Escaped(path);
+    const std::string target = "/containers/" + UrlWord(id) + "/archive?path=" + UrlWord(path);
     DROVER_ASSIGN_OR_RETURN(auto exchange, api_.Open("HEAD", target, Within(kAnswerTimeout)));
     return ParseFileStat(exchange->header("X-Docker-Container-Path-Stat"));
   }
 
   StatusOr<VolumeDetail> InspectVolume(const std::string& name) override {
-    DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/volumes/" + Escaped(name)));
+    DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/volumes/" + UrlWord(name)));
     return ParseVolume(text);
   }
   StatusOr<std::vector<std::string>> ListUnusedVolumes() override {
@@ -153,7 +153,7 @@ class EngineClient final : public Engine {
   }
 
   StatusOr<std::vector<std::string>> ListImageTags(const std::string& repository) override {
-    const std::string filters = Escaped(FiltersJson({{"reference", {repository}}}));
+    const std::string filters = UrlWord(FiltersJson({{"reference", {repository}}}));
     DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/images/json?filters=" + filters));
     return ParseImageTags(text);
   }
@@ -163,7 +163,7 @@ class EngineClient final : public Engine {
     DROVER_ASSIGN_OR_RETURN(const ImageReference to, ParseImageReference(reference));
     if (!to.digest.empty()) return InvalidArgument(reference + " has a digest and is not a tag");
     const std::string query =
-        "repo=" + Escaped(to.name) + "&tag=" + Escaped(to.tag.empty() ? "latest" : to.tag);
+        "repo=" + UrlWord(to.name) + "&tag=" + UrlWord(to.tag.empty() ? "latest" : to.tag);
     return api_.Open("POST", "/images/" + id + "/tag?" + query, Within(kAnswerTimeout)).status();
   }
 
@@ -190,7 +190,7 @@ class EngineClient final : public Engine {
     Status status;
     for (const std::string& path : paths) {
       status =
-          api_.Open("HEAD", "/containers/" + Escaped(id) + "/archive?path=" + Escaped(path), limits)
+          api_.Open("HEAD", "/containers/" + UrlWord(id) + "/archive?path=" + UrlWord(path), limits)
               .status();
       if (status.ok()) found.push_back(path);
       if (!status.ok() && status.code() != StatusCode::kNotFound) break;
@@ -245,11 +245,11 @@ class EngineClient final : public Engine {
 
   Status StopContainer(const std::string& id, int64_t seconds, const CallLimits& limits) override {
     const std::string query = seconds < 0 ? "" : "?t=" + std::to_string(seconds);
-    return api_.Open("POST", "/containers/" + Escaped(id) + "/stop" + query, limits).status();
+    return api_.Open("POST", "/containers/" + UrlWord(id) + "/stop" + query, limits).status();
   }
 
   Status StartContainer(const std::string& id) override {
-    return api_.Open("POST", "/containers/" + Escaped(id) + "/start", Within(kContainerTimeout))
+    return api_.Open("POST", "/containers/" + UrlWord(id) + "/start", Within(kContainerTimeout))
         .status();
   }
 
@@ -267,21 +267,21 @@ class EngineClient final : public Engine {
   Status RestartContainer(const std::string& id, Millis grace) override {
     const int64_t seconds = (grace.count() + 999) / 1000;
     return api_
-        .Open("POST", "/containers/" + Escaped(id) + "/restart?t=" + std::to_string(seconds),
+        .Open("POST", "/containers/" + UrlWord(id) + "/restart?t=" + std::to_string(seconds),
               Within(grace + kContainerTimeout))
         .status();
   }
 
   Status RenameContainer(const std::string& id, const std::string& name) override {
     return api_
-        .Open("POST", "/containers/" + Escaped(id) + "/rename?name=" + Escaped(name),
+        .Open("POST", "/containers/" + UrlWord(id) + "/rename?name=" + UrlWord(name),
               Within(kAnswerTimeout))
         .status();
   }
 
   Status RemoveStopped(const std::string& id) override {
     const Status removed =
-        api_.Open("DELETE", "/containers/" + Escaped(id), Within(kContainerTimeout)).status();
+        api_.Open("DELETE", "/containers/" + UrlWord(id), Within(kContainerTimeout)).status();
     return removed.code() == StatusCode::kNotFound ? OkStatus() : removed;
   }
 
@@ -290,7 +290,7 @@ class EngineClient final : public Engine {
   }
 
   Status RemoveContainer(const std::string& id) override {
-    const Status removed = api_.Open("DELETE", "/containers/" + Escaped(id) + "?v=1&force=1",
+    const Status removed = api_.Open("DELETE", "/containers/" + UrlWord(id) + "?v=1&force=1",
                                      Within(kContainerTimeout))
                                .status();
     return removed.code() == StatusCode::kNotFound ? OkStatus() : removed;
@@ -302,7 +302,7 @@ class EngineClient final : public Engine {
         FiltersJson({{"type", {"container"}}, {"container", {container_id}}});
     DROVER_ASSIGN_OR_RETURN(const std::string text,
                             api_.Get("/events?since=" + EngineTimestamp(since) + "&until=" +
-                                     EngineTimestamp(until) + "&filters=" + Escaped(filters)));
+                                     EngineTimestamp(until) + "&filters=" + UrlWord(filters)));
     Lines lines;
     lines.Feed(text + "\n");
     std::vector<EngineEvent> result;
@@ -324,7 +324,7 @@ class EngineClient final : public Engine {
     // The Engine runs the host's ps and keeps the lines of the container's processes.
     DROVER_ASSIGN_OR_RETURN(
         const std::string text,
-        api_.Get("/containers/" + Escaped(id) + "/top?ps_args=" + Escaped("-eo pid,ppid,comm")));
+        api_.Get("/containers/" + UrlWord(id) + "/top?ps_args=" + UrlWord("-eo pid,ppid,comm")));
     return ParseProcesses(text);
   }
 
@@ -346,7 +346,7 @@ class EngineClient final : public Engine {
   Status ReadLog(const ContainerDetail& container, uint32_t lines, bool follow, Time since,
                  const CallLimits& limits,
                  const std::function<bool(const std::string&)>& sink) override {
-    std::string target = "/containers/" + Escaped(container.id) +
+    std::string target = "/containers/" + UrlWord(container.id) +
                          "/logs?stdout=1&stderr=1&tail=" + std::to_string(lines) +
                          (follow ? "&follow=1" : "");
     if (since != Time{}) target += "&since=" + EngineTimestamp(since);
@@ -369,8 +369,8 @@ class EngineClient final : public Engine {
     DROVER_ASSIGN_OR_RETURN(
         auto exchange,
         api_.Open("POST",
-                  "/images/create?fromImage=" + Escaped(image.name) + "&tag=" + Escaped(tag) +
-                      (platform.empty() ? "" : "&platform=" + Escaped(platform)),
+                  "/images/create?fromImage=" + UrlWord(image.name) + "&tag=" + UrlWord(tag) +
+                      (platform.empty() ? "" : "&platform=" + UrlWord(platform)),
                   limits));
     Lines lines;
     for (;;) {
@@ -398,7 +398,7 @@ class EngineClient final : public Engine {
   StatusOr<std::unique_ptr<EventStream>> Watch(
       const std::map<std::string, std::vector<std::string>>& filters) {
     DROVER_ASSIGN_OR_RETURN(auto exchange,
-                            api_.Open("GET", "/events?filters=" + Escaped(FiltersJson(filters)),
+                            api_.Open("GET", "/events?filters=" + UrlWord(FiltersJson(filters)),
                                       Within(kAnswerTimeout)));
     return std::unique_ptr<EventStream>(
         std::make_unique<HttpEventStream>(&api_, std::move(exchange)));
@@ -417,7 +417,7 @@ class EngineClient final : public Engine {
                                                 const CallLimits& limits) {
     DROVER_ASSIGN_OR_RETURN(
         auto exchange,
-        api_.Open("GET", "/containers/" + Escaped(container) + "/archive?path=" + Escaped(folder),
+        api_.Open("GET", "/containers/" + UrlWord(container) + "/archive?path=" + UrlWord(folder),
                   limits));
     TarNames names;
     for (;;) {

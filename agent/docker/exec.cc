@@ -16,10 +16,10 @@ StatusOr<std::string> CreateExec(EngineApi* api, const std::string& id,
                                  const nlohmann::json& request, const CallLimits& limits) {
   DROVER_ASSIGN_OR_RETURN(
       const auto exchange,
-      api->Open("POST", "/containers/" + Escaped(id) + "/exec", limits, request.dump()));
+      api->Open("POST", "/containers/" + UrlWord(id) + "/exec", limits, request.dump()));
   DROVER_ASSIGN_OR_RETURN(const std::string created, ReadAll(*exchange, limits));
   try {
-    return "/exec/" + Escaped(nlohmann::json::parse(created).at("Id"));
+    return "/exec/" + UrlWord(nlohmann::json::parse(created).at("Id"));
   } catch (const nlohmann::json::exception&) {
     return Internal(kUnreadableExec);
   }

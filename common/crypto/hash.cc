@@ -4,6 +4,7 @@
 #include <openssl/rand.h>
 #include <openssl/sha.h>
 
+#include <absl/strings/escaping.h>
 #include <cstdlib>
 #include <vector>
 
@@ -14,14 +15,7 @@ namespace drover::crypto {
 namespace {
 
 std::string ToHex(const unsigned char* bytes, size_t size) {
-  constexpr char kDigits[] = "0123456789abcdef";
-  std::string text;
-  text.reserve(2 * size);
-  for (size_t i = 0; i < size; ++i) {
-    text.push_back(kDigits[bytes[i] >> 4]);
-    text.push_back(kDigits[bytes[i] & 15]);
-  }
-  return text;
+  return absl::BytesToHexString({reinterpret_cast<const char*>(bytes), size});
 }
 
 }  // namespace

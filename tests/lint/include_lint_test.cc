@@ -27,7 +27,7 @@ struct Room {
 const std::vector<Room> kRooms = {
     {"common/base", {"spdlog/", "absl/"}},
     {"common/args", {"CLI/"}},
-    {"common/crypto", {"common/base/", "openssl/"}},
+    {"common/crypto", {"common/base/", "absl/strings/", "openssl/"}},
     {"common/rpc",
      {"common/base/", "common/crypto/", "grpc", "google/", "absl/log/", "absl/synchronization/",
       "nss.h"}},

@@ -12,7 +12,7 @@ constexpr Millis kVolumeCallTimeout{120'000};
 constexpr int kHttpOk = 200;
 
 std::string ArchiveOf(const ContainerPath& place) {
-  return "/containers/" + Escaped(place.container) + "/archive?path=" + Escaped(place.path);
+  return "/containers/" + UrlWord(place.container) + "/archive?path=" + UrlWord(place.path);
 }
 
 StatusOr<std::string> ReadAndHash(HttpExchange& archive, const CallLimits& limits,
@@ -26,7 +26,7 @@ StatusOr<std::string> ReadAndHash(HttpExchange& archive, const CallLimits& limit
 
 StatusOr<std::vector<std::string>> ListDanglingVolumes(EngineApi* api) {
   DROVER_ASSIGN_OR_RETURN(const std::string text,
-                          api->Get("/volumes?filters=" + Escaped(R"({"dangling":["true"]})")));
+                          api->Get("/volumes?filters=" + UrlWord(R"({"dangling":["true"]})")));
   try {
     const nlohmann::json answer = nlohmann::json::parse(text);
     std::vector<std::string> names;
@@ -50,7 +50,7 @@ StatusOr<uint64_t> VolumeCalls::WritableLayerBytes(const std::string& container)
   const CallLimits limits = Within(kVolumeCallTimeout);
   DROVER_ASSIGN_OR_RETURN(
       const auto exchange,
-      api_.Open("GET", "/containers/" + Escaped(container) + "/json?size=1", limits));
+      api_.Open("GET", "/containers/" + UrlWord(container) + "/json?size=1", limits));
   DROVER_ASSIGN_OR_RETURN(const std::string text, ReadAll(*exchange, limits));
   const nlohmann::json answer = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (!answer.contains("SizeRw") || !answer["SizeRw"].is_number_unsigned())

@@ -12,13 +12,6 @@ constexpr char kOwnBackup[] = "--own-backup";
 constexpr char kOutsideWindow[] = "--outside-window";
 constexpr char kWindowCheck[] = "P40";
 
-// One word for a shell.
-std::string Quoted(const std::string& text) {
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 bool IsVersion(const std::string& text) {
   if (text.empty()) return false;
   const bool plain = text.find_first_not_of("0123456789.") == std::string::npos;
@@ -152,8 +145,8 @@ std::string UpgradeCommand(const PlanArgs& args) {
   for (const std::string& check : waive.checks) command += " --waive " + check;
   if (args.outside_window) command += std::string(" ") + kOutsideWindow;
   if (args.wait_for_window) command += " --wait-for-window";
-  if (!args.own_backup.empty()) command += " --own-backup " + Quoted(args.own_backup);
-  if (!waive.reason.empty()) command += " --reason " + Quoted(waive.reason);
+  if (!args.own_backup.empty()) command += " --own-backup " + ShellWord(args.own_backup);
+  if (!waive.reason.empty()) command += " --reason " + ShellWord(waive.reason);
   return command;
 }
 
