@@ -9,6 +9,7 @@
 #include "common/base/files.h"
 #include "common/base/log.h"
 #include "common/base/person_name.h"
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 
 namespace drover::web {
@@ -32,15 +33,8 @@ Status WriteNewKey(const std::string& path) {
 // The value of the cookie with our name in "a=1; b=2".
 std::string ValueIn(const std::string& cookies) {
   const std::string name = std::string(kCookie) + "=";
-  size_t begin = 0;
-  while (begin < cookies.size()) {
-    begin = cookies.find_first_not_of(' ', begin);
-    if (begin == std::string::npos) return "";
-    const size_t end = std::min(cookies.find(';', begin), cookies.size());
-    if (cookies.compare(begin, name.size(), name) == 0) {
-      return cookies.substr(begin + name.size(), end - begin - name.size());
-    }
-    begin = end + 1;
+  for (const std::string& one : SplitList(cookies, ";")) {
+    if (one.starts_with(name)) return one.substr(name.size());
   }
   return "";
 }

@@ -12,9 +12,7 @@ namespace {
 
 // The word of an enum value without the enum's prefix, spaces for underscores.
 std::string Word(const std::string& name, const std::string& prefix) {
-  std::string word = name.rfind(prefix, 0) == 0 ? name.substr(prefix.size()) : name;
-  std::replace(word.begin(), word.end(), '_', ' ');
-  return word;
+  return Replaced(Replaced(name, prefix, ""), "_", " ");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -31,17 +32,9 @@ Address Split(std::string text) {
 // Compose and OpenSearch take "a,b", "a, b" and ["a","b"].
 std::vector<Address> SeedsOf(const std::string& value) {
   std::vector<Address> seeds;
-  std::string word;
   const bool list = value.starts_with('[') && value.find("]:") == std::string::npos;
-  for (const char c : value + ",") {
-    const bool around = c == ' ' || c == '"' || c == '\'' || (list && (c == '[' || c == ']'));
-    if (around) continue;
-    if (c != ',') {
-      word += c;
-    } else if (!word.empty()) {
-      seeds.push_back(Split(std::exchange(word, "")));
-    }
-  }
+  for (const std::string& word : SplitList(value, list ? ", \"'[]" : ", \"'"))
+    seeds.push_back(Split(word));
   return seeds;
 }
 

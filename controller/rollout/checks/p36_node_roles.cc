@@ -17,10 +17,6 @@ constexpr Version kWarmSince{3, 0, 0};
 
 using Roles = std::vector<std::string>;
 
-bool Has(const Roles& roles, const std::string& role) {
-  return std::find(roles.begin(), roles.end(), role) != roles.end();
-}
-
 // "a, b" and ["a","b"].
 Roles ParseRoles(const std::string& text) {
   Roles roles;
@@ -63,15 +59,18 @@ Problem ProblemOf(const CheckInput& in, const Match& match, const Version& from,
   const Roles next = NextRoles(match);
   const std::string where = " in the environment of " + Place(*match.spec);
   if (to < kWarmSince) {
-    if (!Has(roles, kSearch) || Has(next, kSearch) || !Has(next, kWarm)) return {};
+    if (!std::ranges::contains(roles, kSearch) || std::ranges::contains(next, kSearch) ||
+        !std::ranges::contains(next, kWarm))
+      return {};
     return {match.Name() + " would start with the warm role, which " + to.ToString() +
                 " does not support, and without the search role",
             "write " + Exchanged(next, kWarm, kSearch) + where + " until the upgrade to 3.x"};
   }
   if (from >= kWarmSince) return {};
-  const bool mixed = Has(next, kSearch) && next.size() > 1;
-  const bool loses_cache =
-      Has(roles, kSearch) && !Has(next, kWarm) && HasSearchableSnapshots(in.world.cluster);
+  const bool mixed = std::ranges::contains(next, kSearch) && next.size() > 1;
+  const bool loses_cache = std::ranges::contains(roles, kSearch) &&
+                           !std::ranges::contains(next, kWarm) &&
+                           HasSearchableSnapshots(in.world.cluster);
   if (!mixed && !loses_cache) return {};
   const std::string remedy = "write " + Exchanged(roles, kSearch, kWarm) + where +
                              ", and do not restart before the upgrade: " + from.ToString() +

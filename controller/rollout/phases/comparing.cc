@@ -27,10 +27,6 @@ bool ReplacedAllData(const Rollout& rollout) {
   return rollout.plan->undo && rollout.plan->StopsAll() && NewImageRan(rollout);
 }
 
-void AppendAll(const std::vector<std::string>& more, std::vector<std::string>* all) {
-  all->insert(all->end(), more.begin(), more.end());
-}
-
 // On request, since `before`. A restore of the snapshot deletes indexes itself.
 bool WasDeleted(const Rollout& rollout, const World& world, const Inventory& before,
                 const std::string& index) {
@@ -78,7 +74,7 @@ std::map<std::string, uint64_t> SettingsVersionsToPass(const Rollout& rollback) 
 void AddRegistrations(const Inventory& before, const Inventory& now,
                       std::vector<std::string>* lines) {
   SectionChanges changes = CompareSection(kRepositorySection, before, now);
-  AppendAll(changes.changed, &changes.missing);
+  changes.missing.append_range(changes.changed);
   for (const RepositorySpec& one : before.repositories) {
     if (std::erase(changes.missing, RepositoryObject(one.repository)) == 0) continue;
     lines->push_back(
@@ -164,7 +160,7 @@ std::string CompareSettings(Engine& e, const World& world, const Inventory& now)
     parts.push_back("changed by somebody else meanwhile: " + foreign);
   }
   if (WasCopiedTo(e.r())) changes = {};  // the copy has compared them
-  AppendAll(changes.added, &changes.changed);
+  changes.changed.append_range(changes.added);
   // The two parts above cover these.
   std::vector<std::string> covered = e.r().lost_settings;
   for (const RecordedSetting& setting : e.r().cleanup.settings()) covered.push_back(setting.name);
@@ -193,8 +189,8 @@ std::vector<std::string> CompareContents(Engine& e, const World& world, const In
         (is_copied && WasCopiedTo(e.r())))
       continue;
     const SectionChanges changes = CompareSection(name, before, now);
-    AppendAll(changes.missing, &missing);
-    AppendAll(changes.changed, &changed);
+    missing.append_range(changes.missing);
+    changed.append_range(changes.changed);
     if (!changes.error.empty()) {
       unread[changes.error].push_back(name);
     } else if (changes.missing.empty() && changes.changed.empty()) {
@@ -369,7 +365,7 @@ bool RestoresMetadata(Engine& e) {
 
 void OnMetadataRestored(Engine& e, const CallEnded& ended) {
   e.r().finishing.metadata_restored = ended.error.empty();
-  AppendAll(ended.names, &e.r().outcome);
+  e.r().outcome.append_range(ended.names);
 }
 
 }  // namespace drover::rollout

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/removed_settings.h"
 #include "controller/rollout/planning/versions/old_indexes.h"
 
@@ -95,12 +96,6 @@ Version NextStop(const Version& at, const Version& to, bool secured) {
   return stop && *stop > at ? *stop : to;
 }
 
-std::string Names(const std::vector<std::string>& names, const std::string& separator) {
-  std::string out;
-  for (const std::string& name : names) out += (out.empty() ? "" : separator) + name;
-  return out;
-}
-
 void AddReindex(const std::string& cluster_name, const ClusterObservation& cluster,
                 const Version& to, size_t hop, Hop* out) {
   std::vector<std::string> names;
@@ -131,10 +126,10 @@ void AddSettings(const ClusterObservation& cluster, const Version& to, Hop* out)
     }
   }
   if (names.empty()) return;
-  out->needs.push_back(
-      {HopNeedKind::kSettings,
-       "settings that " + std::to_string(to.major) + ".x no longer supports: " + Names(names, ", "),
-       names});
+  out->needs.push_back({HopNeedKind::kSettings,
+                        "settings that " + std::to_string(to.major) +
+                            ".x no longer supports: " + Joined(names, ", "),
+                        names});
 }
 
 }  // namespace

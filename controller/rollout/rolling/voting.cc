@@ -10,11 +10,9 @@
 namespace drover::rollout {
 namespace {
 
-bool Contains(const std::vector<std::string>& list, const std::string& item) {
-  return std::find(list.begin(), list.end(), item) != list.end();
+bool HasRole(const PlannedMember& member, const char* role) {
+  return std::ranges::contains(member.roles, role);
 }
-
-bool HasRole(const PlannedMember& member, const char* role) { return Contains(member.roles, role); }
 
 // Of a cluster with more managers no vote has to be moved. An adopted member that is down has no
 // roles that are known.
@@ -48,7 +46,7 @@ std::string VoteToMove(const Engine& e, const ClusterObservation& cluster,
     if (!stopping.contains(node.id)) ++to;
   }
   // Asked for already: the cluster is at it.
-  if (to != 1 || Contains(cluster.voting_exclusions, from)) return "";
+  if (to != 1 || std::ranges::contains(cluster.voting_exclusions, from)) return "";
   return from;
 }
 
@@ -97,7 +95,7 @@ bool MarkLateExclusions(Engine& e, const ClusterObservation& cluster) {
   for (const PlannedMember& member : e.plan().members) ours.insert(member.name);
   for (const VotingExclusion& exclusion : e.r().cleanup.exclusions()) ours.insert(exclusion.node);
   for (const std::string& node : ours) {
-    if (!Contains(cluster.voting_exclusions, node)) continue;
+    if (!std::ranges::contains(cluster.voting_exclusions, node)) continue;
     e.r().cleanup.Excludes(node);
     late = true;
     e.Say("voting.late", node +

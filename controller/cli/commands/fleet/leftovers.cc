@@ -1,6 +1,7 @@
 #include <optional>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/attention_list.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/render/format.h"
@@ -27,14 +28,9 @@ struct Place {
 
 // Of "HOST/PROJECT/SERVICE".
 std::optional<Place> ParsePlace(const std::string& text) {
-  const size_t first = text.find('/');
-  const size_t last = text.rfind('/');
-  if (first == std::string::npos || first == last) return std::nullopt;
-  const Place place{text.substr(0, first), text.substr(first + 1, last - first - 1),
-                    text.substr(last + 1)};
-  const bool whole = !place.host.empty() && !place.project.empty() && !place.service.empty() &&
-                     place.project.find('/') == std::string::npos;
-  return whole ? std::optional<Place>(place) : std::nullopt;
+  const std::vector<std::string> parts = Split(text, '/');
+  if (parts.size() != 3 || Joined(parts, "/") != text) return std::nullopt;
+  return Place{parts[0], parts[1], parts[2]};
 }
 
 grpc::Status Ask(Session& session, const std::string& cluster,
