@@ -48,7 +48,6 @@ drover_proto_library(drover_control_proto GRPC PROTOS
   drover/control/v1/event.proto
   drover/control/v1/fleet.proto
   drover/control/v1/index.proto
-  drover/control/v1/leftover.proto
   drover/control/v1/metrics.proto
   drover/control/v1/rehearsal.proto
   drover/control/v1/rollout.proto

@@ -20,6 +20,7 @@ constexpr size_t kMostLines = 450;
 // Path → why it may be longer.
 const std::map<std::string, std::string> kLongFiles = {
     {"proto/drover/control/v1/cluster.proto", "generated clients import its messages by file"},
+    {"proto/drover/control/v1/fleet.proto", "generated clients import its messages by file"},
     {"proto/drover/control/v1/rollout.proto", "generated clients import its messages by file"},
     {"proto/drover/store/v1/rollout.proto", "one stored record"}};
 
