@@ -58,11 +58,12 @@ class Receiver(ThreadingHTTPServer):
 class Deployment(contextlib.ExitStack):
     """`close` stops everything that was started."""
 
-    def __init__(self, clusters: int = CLUSTERS):
+    def __init__(self, clusters: int = CLUSTERS, hosts: int = 0, health_interval: str = "2s"):
         super().__init__()
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="drover-e2e-")))
-        # No two clusters share a host, so all can roll at once.
-        self.stage = Stage(self.directory, clusters, 3 * clusters)
+        # By default no two clusters share a host, so all can roll at once.
+        self.stage = Stage(self.directory, clusters, hosts or 3 * clusters)
+        self.health_interval = health_interval
         self.enter_context(self.stage.silent)
         self.receiver = self.enter_context(Receiver())
         self.callback(self.receiver.shutdown)
@@ -78,7 +79,7 @@ class Deployment(contextlib.ExitStack):
 
         self.callback(stage.fleet.stop)
         self.callback(lambda: run(stage.end_hosts).result())
-        self._write("controller.yaml", {"health_interval": "2s"})
+        self._write("controller.yaml", {"health_interval": self.health_interval})
         stage.fleet.enrol()
         run(stage.open_clusters).result()
         for name, text in rules.items():
