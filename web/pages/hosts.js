@@ -30,8 +30,13 @@ const stateOf = (host) => [
 const order = (host) =>
   host.revoked ? 9 : rank(stateWord(host)) - Number(host.cordoned || Boolean(host.drain));
 
-export const loadHosts = async () =>
-  (await collect('FleetService/StreamHosts', { brief: true })).flatMap((part) => part.hosts);
+const loadHosts = async () =>
+  (await collect('FleetService/StreamHosts', { brief: true }))
+    .flatMap((part) => part.hosts)
+    .sort((a, b) => order(a) - order(b) || byName(a.name, b.name));
+
+/** A list of 10,000 is fetched every 40 seconds. Its key is the number of attention items. */
+export const observedHosts = () => observed(loadHosts, (hosts) => hosts.length / 250);
 
 /** @param {Api.Host[]} hosts */
 export function hostCounts(hosts) {
@@ -69,42 +74,38 @@ const disk = (host) =>
 
 /** @returns {import('./page.js').Screen} */
 export function hostsScreen() {
-  /** @type {Api.Host[] | undefined} */
-  let hosts;
+  const all = observedHosts();
   const list = limited(100, 'hosts');
   return {
     title: () => 'Hosts',
-    load: async () => {
-      hosts = (await loadHosts()).sort((a, b) => order(a) - order(b) || byName(a.name, b.name));
-    },
-    view: () =>
-      hosts && [
-        h('header.title', h('h1', 'Hosts'), hosts.length > 0 && h('p.what', hostCounts(hosts))),
-        hosts.length
-          ? h(
-              'section',
-              filterLine('Filter by name, state or project'),
-              list(
-                hosts.filter((host) =>
-                  fits(
-                    host.name,
-                    stateWord(host),
-                    host.connected || host.revoked ? '' : 'lost',
-                    host.cordoned ? 'cordoned' : '',
-                    host.drain ? drainWord(host.drain) : '',
-                    host.engine_error,
-                    host.projects.map((project) => project.name),
-                  ),
+    load: async () => all.refresh(String((await loadAttention()).total)),
+    view: (hosts = all.value) => [
+      h('header.title', h('h1', 'Hosts'), hosts?.[0] && h('p.what', hostCounts(hosts)), all.note()),
+      hosts?.length
+        ? h(
+            'section',
+            filterLine('Filter by name, state or project'),
+            list(
+              hosts.filter((host) =>
+                fits(
+                  host.name,
+                  stateWord(host),
+                  host.connected || host.revoked ? '' : 'lost',
+                  host.cordoned ? 'cordoned' : '',
+                  host.drain ? drainWord(host.drain) : '',
+                  host.engine_error,
+                  host.projects.map((project) => project.name),
                 ),
-                (some) =>
-                  table(
-                    ['HOST', 'STATE', 'LAST SEEN', 'DISK', 'ENGINE', 'AGENT', 'PROJECTS'],
-                    some.map(row),
-                  ),
               ),
-            )
-          : command('drover token create', 'No hosts are enrolled. To enroll one, run:'),
-      ],
+              (some) =>
+                table(
+                  ['HOST', 'STATE', 'LAST SEEN', 'DISK', 'ENGINE', 'AGENT', 'PROJECTS'],
+                  some.map(row),
+                ),
+            ),
+          )
+        : hosts && command('drover token create', 'No hosts are enrolled. To enroll one, run:'),
+    ],
   };
 }
 

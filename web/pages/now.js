@@ -2,9 +2,8 @@
 import { attentionList, byCause, clusterCounts, loadAttention } from './attention.js';
 import { campaignCard } from './campaign.js';
 import { h } from './dom.js';
-import { hostCounts, loadHosts } from './hosts.js';
+import { hostCounts, observedHosts } from './hosts.js';
 import { limited, paged } from './lists.js';
-import { observed } from './observed.js';
 import { call, now, page } from './page.js';
 import { ago, command, link, section } from './parts.js';
 import { availability, failureText, progress, reasonOf, stateOf, waits } from './rollout.js';
@@ -83,7 +82,7 @@ export function nowScreen() {
   const [problemList, openList] = [limited(20, 'items'), limited(12, 'open rollouts')];
   /** @type {Api.GetAttentionResponse | undefined} */
   let attention;
-  const hostList = observed(loadHosts, 0); // it can be large
+  const hostList = observedHosts();
   let seen = 0;
   /** @param {Api.Campaign[]} some */
   const campaignCards = (some) =>
@@ -100,8 +99,8 @@ export function nowScreen() {
   return {
     title: () => (attention?.total ? `(${byCause(attention.items).length}) Overview` : 'Overview'),
     load: async () => {
-      hostList.refresh();
       [attention] = await Promise.all([loadAttention(), rollouts.load(), campaigns.load()]);
+      hostList.refresh(String(attention.total));
       seen = now();
     },
     view: () => {

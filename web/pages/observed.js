@@ -8,21 +8,21 @@ import { badge } from './signs.js';
  * a quarter of the time on it. The view must show `note`.
  * @template T
  * @param {() => Promise<T>} fetchValue
- * @param {number} seconds
+ * @param {number | ((value: T) => number)} seconds
  */
 export function observed(fetchValue, seconds) {
-  let [known, problem, asOf, restsUntil] = ['', '', 0, 0];
+  let [known, problem, asOf, dueAt, restsUntil] = ['', '', 0, 0, 0];
   const observation = {
     /** @type {T | undefined} */
     value: undefined,
     async refresh(key = '') {
       const began = Date.now();
-      if (began < restsUntil || (!problem && key === known && began < asOf + seconds * 1000))
-        return;
+      if (began < restsUntil || (!problem && key === known && began < dueAt)) return;
       restsUntil = Number.POSITIVE_INFINITY;
       try {
         observation.value = await fetchValue();
         [known, problem, asOf] = [key, '', began];
+        dueAt = began + 1000 * (typeof seconds === 'number' ? seconds : seconds(observation.value));
       } catch (error) {
         if (!(error instanceof Refusal)) throw error;
         if (!page.lost) [observation.value, problem] = [undefined, error.message];
