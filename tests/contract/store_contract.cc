@@ -147,6 +147,10 @@ TEST_P(StoreContract, SequencesGrowOverRolloutsAndTheFleet) {
   EXPECT_EQ((*all)[1], stored[1]);
   EXPECT_EQ((*all)[2], *fleet);
   EXPECT_EQ((*all)[3].cluster, "metrics");
+  EXPECT_THAT(Texts(store_->ListRecordsBackwards("", 0, UINT64_MAX, 3)),
+              ElementsAre("d", "c", "b"));
+  EXPECT_THAT(Texts(store_->ListRecordsBackwards("logs", 0, 9, 9)), ElementsAre("c", "b", "a"));
+  EXPECT_THAT(Texts(store_->ListRecordsBackwards("logs", 1, 3, 9)), ElementsAre("b"));
 }
 
 TEST_P(StoreContract, RecordsAreReadFromACursor) {

@@ -176,6 +176,12 @@ StatusOr<std::vector<store::StoredRecord>> MemoryStore::ListRecords(const Rollou
   return listed;
 }
 
+StatusOr<std::vector<store::StoredRecord>> MemoryStore::ListRecordsBackwards(
+    const std::string& cluster, uint64_t since, uint64_t before, size_t limit) {
+  const Lock lock(mutex_);
+  return NewestRecords(records_, cluster, since, before, limit);
+}
+
 StatusOr<store::EpochHistory> MemoryStore::Epochs() {
   const Lock lock(mutex_);
   return epochs_;

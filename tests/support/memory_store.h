@@ -13,6 +13,18 @@
 
 namespace drover::testing {
 
+inline std::vector<store::StoredRecord> NewestRecords(const auto& all, const std::string& cluster,
+                                                      uint64_t since, uint64_t before,
+                                                      size_t limit) {
+  std::vector<store::StoredRecord> listed;
+  for (auto one = all.rbegin(); one != all.rend() && listed.size() < limit; ++one) {
+    if (one->sequence > since && one->sequence < before &&
+        (cluster.empty() || one->rollout.empty() || one->cluster == cluster))
+      listed.push_back(*one);
+  }
+  return listed;
+}
+
 class MemoryStore final : public store::Store {
  public:
   // The next `count` changes of rollouts, plans and records fail with `error` and change nothing.
@@ -33,6 +45,9 @@ class MemoryStore final : public store::Store {
   StatusOr<std::vector<store::StoredRecord>> AppendRecords(
       Time at, const std::vector<rollout::Record>& records) override;
   StatusOr<size_t> ForgetRecords(Time before, size_t limit) override;
+  StatusOr<std::vector<store::StoredRecord>> ListRecordsBackwards(const std::string& cluster,
+                                                                  uint64_t since, uint64_t before,
+                                                                  size_t limit) override;
   StatusOr<std::vector<store::StoredRecord>> ListRecords(const RolloutId& rollout, uint64_t since,
                                                          size_t limit) override;
 

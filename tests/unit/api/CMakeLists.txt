@@ -22,7 +22,7 @@ drover_test(api_test unit
     history_page_test.cc
     host_drains_test.cc
     large_fleet_test.cc
-    leftovers_test.cc numbers_test.cc outlooks_test.cc rehearsal_test.cc
+    cluster_events_test.cc leftovers_test.cc numbers_test.cc outlooks_test.cc rehearsal_test.cc
     plan_request_test.cc
     reindex_test.cc
     restore_test.cc

@@ -84,6 +84,19 @@ TEST_F(ClusterServiceTest, ARemovedClusterIsForgottenAndRecorded) {
             grpc::StatusCode::NOT_FOUND);
 }
 
+TEST_F(ClusterServiceTest, NoPlanIsMadeBesideARehearsal) {
+  served.coordinator.plan = std::make_shared<rollout::Plan>(TestPlan());
+  served.coordinator.busy = FailedPrecondition("a rehearsal is running");
+  pb::CreatePlanRequest request;
+  request.set_cluster("search-prod");
+  request.set_kind(pb::ROLLOUT_KIND_RESTART);
+  pb::CreatePlanResponse answer;
+  const grpc::Status status =
+      pb::RolloutService::NewStub(served.channel)->CreatePlan(&context, request, &answer);
+  EXPECT_EQ(ReasonOf(status), pb::ERROR_REASON_CLUSTER_BUSY);
+  EXPECT_THAT(status.error_message(), HasSubstr("a rehearsal"));
+}
+
 TEST_F(ClusterServiceTest, AClusterIsNotRemovedWhileItsRolloutIsOpen) {
   served.coordinator.Commit(TestRollout(), {});
   ASSERT_TRUE(served.clusters.PutCluster({"search-prod", "search-prod h1/search/os", {}}).ok());

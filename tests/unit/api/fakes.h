@@ -56,6 +56,12 @@ class FakeRolloutStore final : public store::RolloutStore {
     return Unimplemented("fake");
   }
   StatusOr<size_t> ForgetRecords(Time, size_t) override { return Unimplemented("fake"); }
+  StatusOr<std::vector<store::StoredRecord>> ListRecordsBackwards(const std::string& cluster,
+                                                                  uint64_t since, uint64_t before,
+                                                                  size_t limit) override {
+    const std::lock_guard lock(mutex_);
+    return testing::NewestRecords(records_, cluster, since, before, limit);
+  }
   StatusOr<std::vector<store::StoredRecord>> ListRecords(const RolloutId& rollout, uint64_t since,
                                                          size_t limit) override;
   StatusOr<rollout::History> TimingsOf(const std::string&) override { return rollout::History(); }
@@ -103,6 +109,9 @@ class FakeCoordinator final : public driver::Coordinator {
   }
   void Show(const std::vector<store::StoredRecord>& records) override;
 
+  Status CheckIdle(const std::string&) override { return busy; }
+
+  Status busy;
   rollout::World world;
   std::vector<rollout::CheckResult> checks;
   std::shared_ptr<rollout::Plan> plan;

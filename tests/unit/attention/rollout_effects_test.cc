@@ -48,5 +48,21 @@ TEST_F(AttentionTest, AFileThatAnUpgradeHasLeftAheadIsListed) {
   EXPECT_EQ(Kinds(), "");
 }
 
+TEST_F(AttentionTest, AnAliasIsListedOnlyWhileItRefusesWrites) {
+  SetRollout(
+      "SUCCEEDED",
+      "ended_at {seconds: 990} problems {text: 'no write index' write_target: 'alias logs'}");
+  EXPECT_EQ(Kinds(), "rollout_problem");
+  logs_.writable_after = "r1";
+  EXPECT_EQ(Kinds(), "");
+}
+
+TEST_F(AttentionTest, AFillingDiskNamesItsOldestBackup) {
+  logs_.filling_disk = {"n1", 87, "95%",
+                        Proto<pb::Leftover>("host: 'h1' project: 'p' service: 's' name: 'old'")};
+  ASSERT_EQ(Kinds(), "cluster_disk_filling");
+  EXPECT_EQ(First().command(), "drover leftovers remove h1/p/s old");
+}
+
 }  // namespace
 }  // namespace drover::attention

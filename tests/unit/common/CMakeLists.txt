@@ -1,6 +1,6 @@
 drover_test(common_base_test unit
   SOURCES base/executor_test.cc base/files_test.cc base/selector_test.cc base/status_test.cc base/time_test.cc
-          base/log_test.cc base/time_zone_test.cc base/words_test.cc
+          base/log_test.cc base/split_test.cc base/time_zone_test.cc base/words_test.cc
   DEPENDS drover_base)
 drover_test(common_crypto_test unit
   SOURCES crypto/certificate_test.cc crypto/hash_test.cc crypto/join_token_test.cc

@@ -239,6 +239,22 @@ TEST_F(FailingTest, TheWaitAndThePauseQuoteWhyANodeDoesNotJoin) {
   EXPECT_EQ(std::ranges::count_if(h.records, quotes), 1);
 }
 
+TEST_F(FailingTest, AnAbortDoesNotWaitAgainForANodeWhoseLogSaysWhyItDoesNotJoin) {
+  h.members["os-2"].boot = Boot::kHangs;
+  h.override = [this](const Outstanding& action) -> std::optional<EventBody> {
+    if (!std::holds_alternative<AwaitHealth>(action.action)) return std::nullopt;
+    h.Advance(Millis(10'000));
+    h.members["os-2"].container->run = {.started = true, .join_fault = "refused"};
+    return std::nullopt;
+  };
+  Start();
+  const Time paused = h.now();
+  h.Ask(Request::kAbort);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kAborted);
+  EXPECT_LT(h.rollout().ended_at.value_or(Time::max()) - paused, std::chrono::minutes(2));
+}
+
 TEST_F(FailingTest, AHangIsLeftAsItIsAndItsTimeIsLimited) {
   h.members["os-2"].boot = Boot::kHangs;
   h.override = [this](const Outstanding& action) -> std::optional<EventBody> {

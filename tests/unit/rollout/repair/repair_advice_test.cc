@@ -73,6 +73,15 @@ TEST_F(RepairTest, OtherServicesAreStartedWithoutTheVariablesOfALauncher) {
           Advice{"Afterwards, start worker in your usual way, because no file sets SALT."}));
 }
 
+TEST_F(RepairTest, TheServicesOfAProfileAreNamedAfterComposeDown) {
+  Break({"h1"}, kOld);
+  Service("h1").container.reset();
+  Project(world_, "h1").inactive_services = {"dashboards"};
+  const std::vector<Advice> advice = AdviceAfterRepair(Nodes(), world_, kOld);
+  ASSERT_EQ(advice.size(), 1U);
+  EXPECT_THAT(advice.front().text, HasSubstr("start those that you use: dashboards"));
+}
+
 TEST_F(RepairTest, NamesTheUnknownSettingAndNotTheSuggestedOne) {
   facts_["h1"]->locations = {
       {"cluster.name", "a.yml:1"}, {"cluster.nmae", "a.yml:2"}, {"cluster", "a.yml:3"}};

@@ -1,6 +1,7 @@
 // Situations that used to have no way out, and the cluster that a rollout talks to.
 #include <gmock/gmock.h>
 #include "common/base/words.h"
+#include "controller/model/ism_index.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/planning/windows.h"
@@ -71,6 +72,13 @@ TEST(RevertTest, Issue32EachNodeReturnsToItsDataAndVersion) {
     EXPECT_THAT(Message(FindRollbackToRevert(rollback.rollout().id, newest).status()),
                 HasSubstr("has changed the cluster since"));
   }
+}
+
+TEST(DiscardTest, NodesWithIsmStartClosedSoThatNoJobDeletesARestoredIndex) {
+  Harness upgrade = Finished(FullStop());
+  EXPECT_FALSE(PlansClosedStart(*DiscardOf(upgrade, 2)));
+  upgrade.world.way_back.emplace().indices = {kIsmIndex};
+  EXPECT_TRUE(PlansClosedStart(*DiscardOf(upgrade, 2)));
 }
 
 TEST(RevertTest, CountsWhatWasWrittenSinceARollbackFromVolumeBackups) {
