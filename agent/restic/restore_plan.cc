@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <set>
 
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/stopped_folder.h"
@@ -12,6 +13,7 @@
 #include "agent/compose/project/discovery.h"
 #include "agent/local/node_services.h"
 #include "agent/policy/policy_file.h"
+#include "agent/volumes/node_metadata.h"
 #include "common/base/files.h"
 #include "common/base/words.h"
 
@@ -95,6 +97,7 @@ class RestorePlanner {
 
   Status AddNodes(const json& nodes) {
     for (const auto& [service, node] : nodes.items()) {
+      if (node.contains("node_id")) node_ids_.insert(node.at("node_id").get<std::string>());
       const std::string path = node.at("data_path");
       const ContainerMount* mount = MountAt(plan_.config.services[service].mounts, path);
       // Without one, the image declares the volume.
@@ -215,6 +218,13 @@ class RestorePlanner {
               ", which the container " + container.name +
               " of another project uses. Restore in that project's directory, or on another host");
       }
+      // Two nodes with one ID and one cluster UUID would count as one cluster.
+      const auto other = directory.empty() ? std::nullopt : ReadNodeMetadata(directory).node;
+      if (other && node_ids_.contains(other->name) && IsServiceContainer(container.labels))
+        return FailedPrecondition("this host already has the backup's cluster, in " +
+                                  Label(container.labels, kWorkingDirLabel) +
+                                  ". Restore there, or on another host; or first remove its "
+                                  "containers with docker compose down, which keeps the volumes");
     }
     return OkStatus();
   }
@@ -224,6 +234,7 @@ class RestorePlanner {
   RestorePlan& plan_;
   const std::string directory_, preview_;
   std::vector<ContainerSummary> containers_;
+  std::set<std::string> node_ids_;
 };
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "agent/compose/operations/saved_project.h"
 #include "agent/restic/task.h"
 #include "agent/volumes/descriptor.h"
+#include "agent/volumes/node_metadata.h"
 #include "common/base/files.h"
 #include "common/base/words.h"
 
@@ -151,6 +152,7 @@ class Uploader {
                        {"image", saved.container.image},
                        {"image_id", saved.container.image_id},
                        {"digests", saved.image_sources}};
+    if (const auto id = ReadNodeMetadata(copy.data()).node) nodes_[service]["node_id"] = id->name;
     const fs::path relative = fs::path("nodes") / service, directory = task_.scratch / relative;
     fs::create_directories(directory);
     DROVER_ASSIGN_OR_RETURN(const std::string text, ReadFile(copy.path + "/copy.json"));

@@ -87,6 +87,10 @@ class LongIsmTest(SecuredCase):
     def test_no_job_of_a_copy_writes_to_the_repository_of_the_original(self):
         self.call("PUT", f"/{ISM_INDEX}/_doc/snapshots?refresh", {"due": "always"})
         self.ends(0, [*BACKUP, *self.options, *self.password], "Uploaded")
+        beside = self.files / "practice"
+        beside.mkdir(exist_ok=True)
+        self.ends(1, ["restore", str(beside), "--yes", *self.options, *self.password], "already has the backup's cluster")
+        self.assertEqual(list(beside.iterdir()), [])
         self.lose_host()
         before = self.repository()
         write_file(self.shared / "armed", "")
