@@ -103,7 +103,8 @@ class RolloutWatch {
   Exit LogInAgain() {
     session_.Say(rollout_.changes_security()
                      ? "OpenSearch runs with security now, but refuses that login."
-                     : "OpenSearch refuses the stored password. A rollback restores earlier ones.",
+                     : "OpenSearch has the users of the backup again, so Drover needs the password "
+                       "from before it.",
                  Tone::kWarn);
     if (const Status supplied = local::SupplyLogin(session_); !supplied.ok()) {
       const Exit exit = session_.Fail(supplied);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
+#include "controller/model/local_host.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/health/started_node.h"
 #include "controller/rollout/identity.h"
@@ -104,6 +105,11 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
               : "";
   const std::string lost_quorum = node == nullptr ? DescribeLostQuorum(e, i, seen) : "";
   if (!lost_quorum.empty()) error = lost_quorum;
+  if (is_refused && e.plan().undo)
+    error = "it has the passwords of the backup again, and Drover needs one of them; " +
+            (IsOnLocalHost(e.plan().spec)
+                 ? "to give it: drover rollout watch " + e.r().id.str() + " --password-file FILE"
+                 : HowToRenewAccess(e.plan().spec));
   // There may have been no trial.
   if (is_refused && planned.baseline.access.security == Security::kOff)
     e.member(i).new_security = Security::kOn;
