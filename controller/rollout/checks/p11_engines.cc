@@ -53,8 +53,8 @@ Problem ProblemOf(const CheckInput& in, const IndexView& index, const Upgrade& u
     return {index.name +
                 " has a wildcard field: in 3.x, a pattern such as K* or *7 misses the documents "
                 "that 2.x has written (OpenSearch#17349)",
-            "reindex it with the type keyword first; or waive P11, and right after the upgrade "
-            "write its documents again: POST " +
+            "before the upgrade, reindex it with the type keyword; or waive P11, and right after "
+            "the upgrade write its documents again: POST " +
                 UrlWord(index.name) + "/_update_by_query?conflicts=proceed"};
   }
   // Versions between did not know the codec by the name that those before had given it

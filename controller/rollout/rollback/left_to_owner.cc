@@ -79,6 +79,11 @@ void ReportLeftToOwner(Engine& e, const World& world) {
   for (const Problem& one : left.broken)
     e.r().stack.problems.push_back({one.what + "; " + one.remedy});
   for (const Problem& one : left.others) e.r().outcome.push_back(one.what + "; " + one.remedy);
+  // What it has found does its harm only now.
+  for (const CheckResult& check : e.plan().checks) {
+    if (check.id == "P11" && check.verdict == Verdict::kWaived)
+      e.r().outcome.push_back("P11 was waived: " + check.evidence + "; " + check.remedy);
+  }
 }
 
 }  // namespace drover::rollout
