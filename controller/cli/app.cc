@@ -142,6 +142,7 @@ std::string UnknownOption(const ArgParser& app, const ArgParser& at) {
     if (option == "--to" && at.get_name() == "rollback")
       return "a rollback takes no version: it returns to the one before the upgrade";
     const std::string nearest = Nearest(option == "--plan" ? "--dry-run" : option, known);
+    if (nearest == option) return option + " must follow the command";
     return "unknown option `" + option + "`" +
            (nearest.empty() ? "" : "; did you mean `" + nearest + "`?");
   }

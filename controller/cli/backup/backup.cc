@@ -159,7 +159,10 @@ Exit TakeVolumeBackup(Session& session, const PlanArgs& args) {
 }
 
 Exit RunBackup(Session& session, const BackupArgs& given) {
-  if (given.dry_run) return MakePlan(session, given);
+  if (given.dry_run) {
+    const Status usable = CheckUpload(session, given);
+    return usable.ok() ? MakePlan(session, given) : session.Fail(usable);
+  }
   const PlanArgs args = local::WithDefaults(session, given);
   const StatusOr<FileLock> lock = LockBackupsOfCluster(session);
   if (!lock.ok()) return session.Fail(lock.status());
@@ -207,6 +210,8 @@ Status CheckUpload(Session& session, const PlanArgs& args) {
   if (args.strategy == "rolling")
     return InvalidArgument(
         "a rolling upgrade takes no volume backup for restic: omit --strategy rolling");
+  // The check may create the repository.
+  if (args.dry_run) return RepositoryLocation(session.env(), args.restic).status();
   return CheckResticRepository(session, args.restic);
 }
 

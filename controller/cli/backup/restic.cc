@@ -41,27 +41,6 @@ std::string AbsolutePath(const std::string& path) {
   return std::filesystem::absolute(path, ignored);
 }
 
-StatusOr<std::string> RepositoryLocation(const Environment& env, const ResticArgs& args) {
-  std::string location =
-      args.repository.empty() ? env.variable(kRepositoryVariable) : args.repository;
-  if (const std::string file = env.variable(kRepositoryFileVariable);
-      location.empty() && !file.empty()) {
-    DROVER_ASSIGN_OR_RETURN(location, ReadFile(file));
-    location = Trimmed(location);
-  }
-  if (location.empty())
-    return InvalidArgument(
-        "the repository is missing: add --restic-repository, such as sftp:USER@HOST:/PATH. For the "
-        "snapshots of OpenSearch, see: drover help snapshot");
-  if (location.starts_with("local:")) return AbsolutePath(location.substr(location.find(':') + 1));
-  if (location.find(':') != std::string::npos) return location;
-  if (location.starts_with('~') || location.find('@') < location.find('/'))
-    return InvalidArgument("the repository " + location + " would be the directory " +
-                           AbsolutePath(location) +
-                           " on this host; use an absolute path, or sftp:USER@HOST:/PATH");
-  return AbsolutePath(location);
-}
-
 // All of this shell's, because each of restic's backends has its own.
 StatusOr<local::ProcessVariables> ResticVariables(Session& session, const ResticArgs& args) {
   local::ProcessVariables variables;
@@ -146,6 +125,27 @@ void AddResticOptions(ArgParser* sub, ResticArgs& args) {
                   "File with that repository's password")
       ->type_name("FILE")
       ->check(not_empty);
+}
+
+StatusOr<std::string> RepositoryLocation(const Environment& env, const ResticArgs& args) {
+  std::string location =
+      args.repository.empty() ? env.variable(kRepositoryVariable) : args.repository;
+  if (const std::string file = env.variable(kRepositoryFileVariable);
+      location.empty() && !file.empty()) {
+    DROVER_ASSIGN_OR_RETURN(location, ReadFile(file));
+    location = Trimmed(location);
+  }
+  if (location.empty())
+    return InvalidArgument(
+        "the repository is missing: add --restic-repository, such as sftp:USER@HOST:/PATH. For the "
+        "snapshots of OpenSearch, see: drover help snapshot");
+  if (location.starts_with("local:")) return AbsolutePath(location.substr(location.find(':') + 1));
+  if (location.find(':') != std::string::npos) return location;
+  if (location.starts_with('~') || location.find('@') < location.find('/'))
+    return InvalidArgument("the repository " + location + " would be the directory " +
+                           AbsolutePath(location) +
+                           " on this host; use an absolute path, or sftp:USER@HOST:/PATH");
+  return AbsolutePath(location);
 }
 
 bool NamesRepository(const Environment& env, const ResticArgs& args) {

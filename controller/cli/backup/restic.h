@@ -15,6 +15,8 @@ void AddResticOptions(ArgParser* sub, ResticArgs& args);
 // By an option, or by restic's own variables.
 bool NamesRepository(const Environment& env, const ResticArgs& args);
 
+StatusOr<std::string> RepositoryLocation(const Environment& env, const ResticArgs& args);
+
 // Hides the password of the URL `repository` wherever `text` has it.
 std::string WithoutUrlPassword(const std::string& text, const std::string& repository);
 

@@ -104,25 +104,23 @@ Exit Roll(Session& session, const SeveralArgs& args) {
       args.kind == v1::ROLLOUT_KIND_RESTART ? printed::Restart("") : printed::Upgrade("");
   const Status which = CheckWhich(args, command);
   if (!which.ok()) return session.Fail(which);
-  if (args.dry_run)
-    return args.choice.empty() && !args.unattended ? Upgrade(session, args)
-                                                   : MakePlan(session, args);
   if (args.may_continue && (args.unattended || !args.choice.empty()))
     return session.Fail("--continue applies to one cluster, and not with --unattended");
   if (const Status usable = CheckUpload(session, args); !usable.ok())
     return args.unattended ? ReportFailures(session, {{Exit::kError, Message(usable)}})
                            : session.Fail(usable);
-  if (args.unattended && (args.wave.empty() || !args.choice.empty()))
-    return UpgradeUnattended(session, args);
+  if (!args.wave.empty() && args.choice.empty())
+    return session.Fail(
+        "wave options apply to several clusters: use --selector env=prod or --all instead of " +
+        args.cluster);
+  if (args.dry_run)
+    return args.choice.empty() && !args.unattended ? Upgrade(session, args)
+                                                   : MakePlan(session, args);
+  if (args.unattended) return UpgradeUnattended(session, args);
   if (!args.choice.empty()) return KeepNewestBackups(session, args, StartCampaign(session, args));
-  if (args.wave.empty()) {
-    const Exit exit = StartAndUpgrade(session, args);
-    return KeepNewestBackups(session, local::WithDefaults(session, args),
-                             WithUpload(session, exit, UploadAfterUpgrade(session, args, exit)));
-  }
-  return session.Fail(
-      "wave options apply to several clusters: use --selector env=prod or --all instead of " +
-      args.cluster);
+  const Exit exit = StartAndUpgrade(session, args);
+  return KeepNewestBackups(session, local::WithDefaults(session, args),
+                           WithUpload(session, exit, UploadAfterUpgrade(session, args, exit)));
 }
 
 bool LooksLikePlanId(const std::string& text) {
