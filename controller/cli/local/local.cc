@@ -346,6 +346,7 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
                     ? "all clusters"
                     : command.Positional("CLUSTER") + command.Value("--selector");
   mode.asks_for_password = command.needs().asks_for_password;
+  mode.needs_login = command.needs().needs_login;
   for (const char* name : {"rollback ", "repair "}) {
     if (!mode.path.empty()) mode.hints.KeepPathCommand(name + ShellWord(mode.path));
   }

@@ -18,10 +18,10 @@ struct Mode {
   // Set once the controller runs: the registered cluster that the command is about, if any.
   std::string cluster = {};
   bool can_snapshot = false;
-  std::string path = {};          // as it was typed in place of the cluster's name, if it was
-  bool starts_nodes = false;      // an upgrade has found the project stopped
-  bool asks_for_password = true;  // see Needs
-  bool is_unattended = false;     // and no dry run
+  std::string path = {};      // as it was typed in place of the cluster's name, if it was
+  bool starts_nodes = false;  // an upgrade has found the project stopped
+  bool asks_for_password = true, needs_login = true;  // see Needs
+  bool is_unattended = false;                         // and no dry run
   std::string target = {};  // the absolute path, or else the cluster or selector that was typed
 };
 

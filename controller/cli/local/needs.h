@@ -43,6 +43,7 @@ struct Needs {
   std::function<std::optional<Exit>(Session&)> before = nullptr;
   bool asks_for_password = true;  // false: it uses one only if a file has it
   bool for_fleet = false;         // of a group of commands: they never imply single-host mode
+  bool needs_login = true;        // false: it reports a refused one, and goes on
 };
 
 // A command that is not listed has the defaults.

@@ -78,8 +78,7 @@ Status EnsureLogin(Session& session, const ClusterFile& file, bool probe) {
     if (refusal.text.empty() && !replaces) return OkStatus();
   }
   const Status login = AskForLogin(session, file);
-  if (login.ok() || given || session.local()->asks_for_password) return login;
-  // Such a command also shows what needs no login.
+  if (login.ok() || given || session.local()->needs_login) return login;
   session.Say("warning: " + Message(login), Tone::kWarn);
   return OkStatus();
 }

@@ -162,7 +162,10 @@ void AddStatus(ArgParser& app, Command& selected) {
   sub->add_flag("--exit-code", of_status->exit_code,
                 "Exit with 10 if something needs attention, or a cluster does not answer");
   OnRun(sub, selected, of_status, &RunStatus);
-  Declare(sub, selected, {.path = local::PathUse::kHistory, .login = local::LoginTo::kNamedOrAll});
+  Declare(sub, selected,
+          {.path = local::PathUse::kHistory,
+           .login = local::LoginTo::kNamedOrAll,
+           .needs_login = false});
   const auto args = std::make_shared<DismissArgs>();
   sub =
       app.add_subcommand("dismiss", "Accept a problem that status lists, such as a failed rollout");
