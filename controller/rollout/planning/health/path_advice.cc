@@ -23,11 +23,13 @@ PathAdvice AdviseOnDenial(const PathFault& fault, const PathOwner& node) {
   PathAdvice advice{node.name + access + fault.host_path + OwnerAndMode(fault),
                     "give it to the user that runs OpenSearch in the container"};
   if (fault.user.empty()) return advice;
-  advice.remedy = "to give it to user " + fault.user + ", run on " + node.host;
+  const bool owns = fault.user.substr(0, fault.user.find(':')) == std::to_string(fault.owner);
+  advice.remedy = (owns ? "to allow that to user " : "to give it to user ") + fault.user +
+                  ", run on " + node.host;
   advice.command = "docker run --rm --network none --user 0 --volume " + ShellWord(fault.mount) +
-                   " --entrypoint chown " + ShellWord(node.image) +
-                   (fault.is_own_directory ? " -R " : " ") + ShellWord(fault.user) + " " +
-                   ShellWord(fault.path);
+                   " --entrypoint " + (owns ? "chmod " : "chown ") + ShellWord(node.image) +
+                   (fault.is_own_directory ? " -R " : " ") +
+                   (owns ? "u+rwX" : ShellWord(fault.user)) + " " + ShellWord(fault.path);
   return advice;
 }
 
