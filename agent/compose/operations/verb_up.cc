@@ -211,13 +211,14 @@ std::string StartOperations::BringNeighbours(const Job& job, const Prepared& pre
     if (!shares && !lost) continue;
     if (neighbour->state != "running" && neighbour->state != "restarting") continue;
     const std::string name = Label(container.labels, kServiceLabel);
-    const Status status = shares && former == now.id
-                              ? parts_.engine->RestartContainer(container.id, kNeighbourGrace)
-                              : parts_.guarded->GuardedUp(lost ? lost->place : prepared.place,
-                                                          lost ? lost->files : prepared.files,
-                                                          {name, true}, {}, OptionsOf(job));
+    const bool restarts = shares && former == now.id;
+    const Status status = restarts ? parts_.engine->RestartContainer(container.id, kNeighbourGrace)
+                                   : parts_.guarded->GuardedUp(lost ? lost->place : prepared.place,
+                                                               lost ? lost->files : prepared.files,
+                                                               {name, true}, {}, OptionsOf(job));
     done += (done.empty() ? "" : "; ") + name + ", which shares its network namespace, " +
-            (status.ok() ? "was recreated" : "could not be recreated: " + Message(status));
+            (status.ok() ? "was " : "could not be ") + (restarts ? "restarted" : "recreated") +
+            (status.ok() ? "" : ": " + Message(status));
   }
   return done;
 }
