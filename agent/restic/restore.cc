@@ -180,8 +180,6 @@ class Restorer {
         HasNodeData(DataOf(plan_.nodes.front()).value_or("/nonexistent")) && WasUploadedHere();
     shown["uses_remote_store"] = std::ranges::any_of(
         plan_.nodes, [&](const auto& node) { return UsesRemoteStore(node, about.at("mounts")); });
-    shown["shares_ports"] = place.name != snapshot_.project && original.ok() &&
-                            original->state == "running" && !original->ports.empty();
     for (const std::string& file : DefaultFiles(place.working_dir)) {
       if (std::ranges::count(place.files, file) == 0) shown["unused"].push_back(file);
     }

@@ -211,7 +211,7 @@ class LongSameHostTest(ResticCase):
         self.call("PUT", "/books/_doc/later?refresh", {})
         copy = self.tools.parent / "copy"
         copy.mkdir()
-        self.expect(self.drover("restore", ".", "--plan", *self.options, directory=copy), 0, "cannot start on the same ports")
+        self.expect(self.drover("restore", ".", "--plan", *self.options, directory=copy), 1, "already has the backup's cluster")
         self.ends(0, [*RESTORE, *self.options], "rollback does not undo a restore")
         self.assert_cluster(OLD)
         self.ends(0, ["restore", ".", "--plan", *self.options], "already restored here")

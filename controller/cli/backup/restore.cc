@@ -241,11 +241,6 @@ class BackupRestore {
       row("Warning",
           "this snapshot was already restored here; what was written since is kept aside",
           Tone::kWarn);
-    if (plan_.value("shares_ports", false))
-      row("Warning",
-          "project " + backup_.nodes(0).member().project() +
-              " runs on this host, and its copy cannot start on the same ports",
-          Tone::kWarn);
     row("Warning",
         PathsInWords("unused", " is not part of the backup; check which files Compose then reads"),
         Tone::kWarn);
