@@ -107,6 +107,8 @@ Finding RunP17(const CheckInput& in) {
   }
   if (!taken) {
     const bool comes = restart && state.in_the_files;
+    if (restart && !comes && !in.request.backup_only && !in.spec.snapshot.repository.empty())
+      return Warn("no snapshot is taken: " + state.finding.evidence, state.finding.remedy);
     return Pass("no snapshot is taken: " + state.finding.evidence +
                 (comes ? "; this restart applies the change" : ""));
   }

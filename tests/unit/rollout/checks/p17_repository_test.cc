@@ -149,12 +149,12 @@ TEST(P17Test, ARestartIsNeverHeldUpByTheRepository) {
   ExpectPasses(RunOne("P17", brings, HealthySpec(), RestartRequest()),
                "this restart applies the change");
 
-  ExpectPasses(RunOne("P17", WithoutPathRepo(), HealthySpec(), RestartRequest()),
-               "no snapshot is taken: path.repo is not set");
+  ExpectWarns(RunOne("P17", WithoutPathRepo(), HealthySpec(), RestartRequest()),
+              "no snapshot is taken: path.repo is not set");
 
   World broken = HealthyWorld();
   broken.repository.verify_error = "store location [/snap] is not accessible on the node [os-2]";
-  ExpectPasses(RunOne("P17", broken, HealthySpec(), RestartRequest()), "not accessible");
+  ExpectWarns(RunOne("P17", broken, HealthySpec(), RestartRequest()), "not accessible");
 
   ClusterSpec none = HealthySpec();
   none.snapshot = {};
