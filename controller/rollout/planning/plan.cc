@@ -5,6 +5,7 @@
 
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
+#include "controller/model/display_name.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/removed_settings.h"
@@ -367,6 +368,11 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   DROVER_ASSIGN_OR_RETURN(PlanRequest request,
                           CompleteRequest(CompletedByFile(wanted, named), named, world));
   request = ResolveTarget(std::move(request), named, world);
+  for (const Match& one :
+       request.members.empty() ? std::vector<Match>() : MatchMembers(named, world))
+    std::ranges::replace(request.members,
+                         DisplayName(named, one.Name(), one.spec->host, one.spec->service),
+                         one.Name());
   const bool changes = SelectChanged(named, world, &request);
   SelectDrained(named, world, &request);
   DROVER_RETURN_IF_ERROR(CheckRequest(request));
