@@ -197,10 +197,10 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
         plan.members.empty() ? "" : plan.members.front().from_image, plan.from_version);
     const rollout::Version first = rollout::FirstSkipped(back.value_or(*release), *release);
     request.target_notes.push_back(
-        "afterwards, timers and version ranges skip " +
-        (first < *release ? first.ToString() + " to " : "") + release->ToString() +
+        "timers and version ranges skip " + (first < *release ? first.ToString() + " to " : "") +
+        release->ToString() +
         (back && back->major == release->major && back->minor == release->minor
-             ? "; until you dismiss it, that needs attention, also for monitoring"
+             ? "; status will alarm"
              : ""));
   }
   NoteEarlierHop(upgrades, *undone.plan, &request);
