@@ -99,7 +99,7 @@ class ImageTest(RefusalCase):
         self.shell("docker", "build", "-t", "shop:stable-search", ".")
         self.start("    build: .\n", "shop:stable-search")
         output = " ".join(self.expect(self.drover(*UPGRADE), REFUSED).split())
-        self.assertRegex(output, f"change the Dockerfile.*docker compose .* build opensearch.*--to {NEW} --from-files")
+        self.assertRegex(output, f"have the Dockerfile.*docker compose .* build opensearch.*--to {NEW} --from-files")
         self.assertNotIn("--image", output)
         self.shell(*re.search(r"docker tag \S+ \S+", output)[0].split())
         write_file(self.directory / "Dockerfile", f"FROM {images.reference(NEW)}\n")
