@@ -77,7 +77,7 @@ Status EnsureLogin(Session& session, const ClusterFile& file, bool probe) {
                           !IsBusy(session.connection(), file.name);
     if (refusal.text.empty() && !replaces) return OkStatus();
   }
-  const Status login = AskForLogin(session, file);
+  Status login = AskForLogin(session, file);
   if (login.ok() || given || session.local()->needs_login) return login;
   session.Say("warning: " + Message(login), Tone::kWarn);
   return OkStatus();
