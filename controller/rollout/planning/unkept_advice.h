@@ -14,9 +14,9 @@ inline std::string DescribeLack(const UnkeptWrites& writes) {
   return "lacks writes that are only in the retained data of rollback " + writes.rollback;
 }
 
-// It copies them, or shows the data that has them.
+// It copies them, or says which they are.
 inline std::string CommandFor(const UnkeptWrites& writes, const std::string& cluster) {
-  return writes.can_copy ? printed::KeepWrites(cluster) : "drover leftovers " + cluster;
+  return writes.can_copy ? printed::KeepWrites(cluster) : "drover rollout show " + writes.rollback;
 }
 
 }  // namespace drover::rollout
