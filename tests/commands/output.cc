@@ -178,6 +178,7 @@ std::optional<Ending> ReadEnding(const std::string& output) {
       {"\ndismissed:", Rule::kNothingToDo},
       {"\nTo read the log:", Rule::kNothingToDo},
       {"\nTo go back:\n", Rule::kNothingToDo},
+      {"The repair has found no node to start.", Rule::kNothingToDo},
       {"there is nothing to repair", Rule::kNothingToDo}};
   const std::string text = "\n" + output;
   std::optional<Ending> ending;
