@@ -122,7 +122,7 @@ class LongFilesTest(ServingCase):
         built = dashboards().replace(f"image: {images.reference(OLD, companion.REPOSITORY)}", "build: ./ui")
         self.start(node("opensearch", images.reference(OLDER), SINGLE) + built)
         self.seed()
-        self.says(UPGRADE, "dashboards on localhost stays on")
+        self.says(UPGRADE, "Upgraded to")  # an older Dashboards works with these nodes
         build_on(NEW)
         self.shell(*self.compose, "up", "-d", "--build", "--no-deps", "dashboards")
         self.says(("rollback", ".", "--yes"), "dashboards on localhost stays on", "--build dashboards", status=PROBLEMS)
