@@ -80,7 +80,8 @@ export function hostsScreen() {
     title: () => 'Hosts',
     load: async () => all.refresh(String((await loadAttention()).total)),
     view: (hosts = all.value) => [
-      h('header.title', h('h1', 'Hosts'), hosts?.[0] && h('p.what', hostCounts(hosts)), all.note()),
+      hosts && h('header.title', h('h1', 'Hosts'), hosts[0] && h('p.what', hostCounts(hosts))),
+      all.note(),
       hosts?.length
         ? h(
             'section',
