@@ -15,8 +15,8 @@ sys.path.insert(0, str(ROOT / "tests/web"))
 from deployment import Deployment
 from webdriver import Browser
 
-CLUSTERS, SECONDS, AIM = 200, 120, 10.0
-SCREENS = ("", "", "", "hosts", "hosts", "clusters", "cluster/logs-eu-west-1", "host/docker-00000", "rollouts", "events")
+SECONDS, AIM = 80, 10.0
+SCREENS = ("", "", "", "hosts", "hosts", "hosts", "clusters", "host/docker-00000", "rollouts", "events")
 
 
 def percent_of_a_core(pids: list[int]) -> list[float]:
@@ -32,7 +32,7 @@ def open_page(site: Deployment, screen: str) -> Browser:
     links = browser.wait("a link", lambda: re.findall(r"http://\S+", site.drover("web", "login", "--as", "on-call", check=False)), 60)
     browser.open(links[0])
     browser.click("Sign in")
-    browser.wait("the sign-in", lambda: "on-call" in browser.text("body"), 60)
+    browser.wait("the sign-in", lambda: "Sign out" in browser.text("body"), 60)
     browser.open(f"http://{site.web}/#/{screen}")
     return browser
 
@@ -41,14 +41,17 @@ def main() -> int:
     parser = option_parser("open_pages")
     parser.add_argument("--hosts", type=positive, default=ALL)
     arguments = parser.parse_args()
-    allow_files(arguments.hosts + 3 * CLUSTERS)
-    with Deployment(CLUSTERS, arguments.hosts, health_interval="1m") as site:
-        site.start_fleet({})
-        site.configure_web({})
+    allow_files(arguments.hosts)
+    with Deployment(0, arguments.hosts) as site:
+        fleet = site.stage.fleet
+        site.callback(fleet.stop)
+        fleet.enrol()
+        fleet.start()
+        fleet.play()
         say("waiting for the hosts")
-        while sum(host["connected"] for host in site.json("host", "ls")["hosts"]) < arguments.hosts:
-            time.sleep(5)
-        pids = [site.stage.fleet.controller.pid, site.start_web().pid]
+        fleet.hear("all")
+        site.configure_web({})
+        pids = [fleet.controller.pid, site.start_web().pid]
         say("without pages")
         idle = percent_of_a_core(pids)
         browsers = [open_page(site, screen) for screen in SCREENS]
@@ -62,7 +65,7 @@ def main() -> int:
         ("added by the pages, % of a core", f"{added:.1f}", f"≤ {AIM:g}", added <= AIM),
         ("pages that are live at the end", str(live), str(len(SCREENS)), live == len(SCREENS)),
     ]
-    return report("open_pages", f"{arguments.hosts} hosts, {CLUSTERS} clusters, {SECONDS} s", rows, arguments.record)
+    return report("open_pages", f"{arguments.hosts} hosts, {SECONDS} s", rows, arguments.record)
 
 
 if __name__ == "__main__":

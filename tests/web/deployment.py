@@ -58,12 +58,11 @@ class Receiver(ThreadingHTTPServer):
 class Deployment(contextlib.ExitStack):
     """`close` stops everything that was started."""
 
-    def __init__(self, clusters: int = CLUSTERS, hosts: int = 0, health_interval: str = "2s"):
+    def __init__(self, clusters: int = CLUSTERS, hosts: int = 0):
         super().__init__()
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="drover-e2e-")))
         # By default no two clusters share a host, so all can roll at once.
         self.stage = Stage(self.directory, clusters, hosts or 3 * clusters)
-        self.health_interval = health_interval
         self.enter_context(self.stage.silent)
         self.receiver = self.enter_context(Receiver())
         self.callback(self.receiver.shutdown)
@@ -79,7 +78,7 @@ class Deployment(contextlib.ExitStack):
 
         self.callback(stage.fleet.stop)
         self.callback(lambda: run(stage.end_hosts).result())
-        self._write("controller.yaml", {"health_interval": self.health_interval})
+        self._write("controller.yaml", {"health_interval": "2s"})
         stage.fleet.enrol()
         run(stage.open_clusters).result()
         for name, text in rules.items():
