@@ -94,12 +94,14 @@ void AddHost(const State& state, const Host& host, bool in_maintenance,
 void AddHosts(const State& state, Result* result) {
   const int first = result->list.items_size();
   const DrainsByHost drains = DrainsOf(state);
-  std::map<std::string, std::string> nodes_down = NodesDownByHost(state),
-                                     advice = AdviceByLostHost(state);
+  const auto nodes_down = NodesDownByHost(state), advice = AdviceByLostHost(state);
+  const auto text_of = [](const auto& texts, const Host& host) {
+    return texts.contains(host.name) ? texts.at(host.name) : "";
+  };
   for (const Host& host : state.hosts) {
     const auto drain = drains.find(host.name);
     AddHost(state, host, drain != drains.end() && drain->second.state() <= pb::DRAIN_STATE_ACTION,
-            nodes_down[host.name], advice[host.name], result);
+            text_of(nodes_down, host), text_of(advice, host), result);
   }
   if (first == result->list.items_size()) return;
   std::map<std::string, std::set<std::string>> clusters_on;

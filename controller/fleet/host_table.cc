@@ -36,7 +36,7 @@ void HostTable::SetRecordLocked(Entry& entry, const store::HostRecord& record) {
   const HostPlace after = PlaceOf(record);
   if (before != after) {
     places_.erase(before);
-    places_.insert(after);
+    places_.emplace(after, &entry);
   }
   if (!entry.record.revoked) --enrolled_;
   if (!record.revoked) ++enrolled_;
@@ -195,12 +195,15 @@ bool HostTable::IsCurrent(const Session& session) const {
 
 const HostTable::Entry* HostTable::FindLocked(const std::string& name_or_id) const {
   // Of several the one that is not revoked, else the newest; few ever had the same name.
-  const HostPlace* best = nullptr;
+  const Entry* best = nullptr;
   for (auto it = places_.lower_bound({name_or_id}); it != places_.end(); ++it) {
-    if (it->name != name_or_id || (best != nullptr && best->revoked != it->revoked)) break;
-    best = &*it;
+    const auto& [place, entry] = *it;
+    if (place.name != name_or_id || (best != nullptr && best->record.revoked != place.revoked))
+      break;
+    best = entry;
   }
-  const auto found = hosts_.find(best != nullptr ? best->id : HostId(name_or_id));
+  if (best != nullptr) return best;
+  const auto found = hosts_.find(HostId(name_or_id));
   return found == hosts_.end() ? nullptr : &found->second;
 }
 
@@ -210,7 +213,7 @@ Status HostTable::NoSuchHostLocked(const std::string& host) const {
                     "\"; none is enrolled yet: `drover token create` prints how");
   }
   std::vector<std::string> names;
-  for (const HostPlace& place : places_) {
+  for (const auto& [place, entry] : places_) {
     if (!place.revoked) names.push_back(place.name);
   }
   return NotFound("there is no host \"" + host + "\"; " + WhatExists(names, host));
@@ -255,27 +258,27 @@ std::vector<HostStatus> HostTable::List() const {
   const std::lock_guard lock(mutex_);
   std::vector<HostStatus> list;
   list.reserve(places_.size());
-  for (const HostPlace& place : places_) list.push_back(hosts_.at(place.id).status);
+  for (const auto& [place, entry] : places_) list.push_back(entry->status);
   return list;
 }
 
 std::optional<HostPlace> HostTable::Walk(const HostPlace& after,
                                          const std::function<bool(const HostStatus&)>& show) const {
   const std::lock_guard lock(mutex_);
-  std::optional<HostPlace> last;
+  const HostPlace* last = nullptr;
   for (auto it = places_.upper_bound(after); it != places_.end(); ++it) {
-    last = *it;
-    if (!show(hosts_.at(it->id).status)) break;
+    last = &it->first;
+    if (!show(it->second->status)) break;
   }
-  return last;
+  return last == nullptr ? std::nullopt : std::optional(*last);
 }
 
 std::vector<rollout::HostView> HostTable::Views() const {
   const std::lock_guard lock(mutex_);
   std::vector<rollout::HostView> views;
   views.reserve(enrolled_);
-  for (const HostPlace& place : places_) {
-    if (!place.revoked) views.push_back(hosts_.at(place.id).status.view);
+  for (const auto& [place, entry] : places_) {
+    if (!place.revoked) views.push_back(entry->status.view);
   }
   return views;
 }

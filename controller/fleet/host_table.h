@@ -102,8 +102,8 @@ class HostTable {
   mutable std::mutex mutex_;
   // All guarded by mutex_.
   Entries hosts_;
-  std::set<HostPlace> places_;  // of hosts_
-  size_t enrolled_ = 0;         // of hosts_, without the revoked ones
+  std::map<HostPlace, const Entry*> places_;  // of hosts_
+  size_t enrolled_ = 0;                       // of hosts_, without the revoked ones
 };
 
 }  // namespace drover::fleet
