@@ -105,8 +105,8 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
               : "";
   const std::string lost_quorum = node == nullptr ? DescribeLostQuorum(e, i, seen) : "";
   if (!lost_quorum.empty()) error = lost_quorum;
-  if (is_refused && e.plan().undo)
-    error = "it has the passwords of the backup again, and Drover needs one of them; " +
+  if (is_refused && e.plan().undo && e.plan().undo->tier > 1)
+    error = "it refuses Drover's password, and needs one that its restored data has; " +
             (IsOnLocalHost(e.plan().spec)
                  ? "to give it: drover rollout watch " + e.r().id.str() + " --password-file FILE"
                  : HowToRenewAccess(e.plan().spec));

@@ -206,7 +206,8 @@ std::vector<std::string> CompareContents(Engine& e, const World& world, const In
   if (!deleted.empty())
     lines.push_back("deleted by " + WhoDeletes(world) + ": " + Join(deleted, kMostObjects));
   const auto is_migrated = [&e](const std::string& one) {
-    return !e.plan().companions.empty() && HasSavedObjects(Replaced(one, "alias ", ""));
+    return std::ranges::any_of(e.plan().companions, &PlannedMember::checks_start) &&
+           HasSavedObjects(Replaced(one, "alias ", ""));
   };
   if (std::erase_if(changed, is_migrated) > 0)
     lines.push_back(Routine(e, "Dashboards has moved its saved objects to a new index"));

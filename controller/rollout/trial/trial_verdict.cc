@@ -74,8 +74,8 @@ StartCheck JudgeFailure(const TrialRun& run, const TrialRun& current, bool is_ru
   if (!run.omitted.empty() && current.outcome != TrialOutcome::kStarted)
     return {Verdict::kNotChecked, failure};
   if (IsCausedByIsolation(errors)) {
-    if (is_running && !IsCausedByIsolation(ErrorsOf(current)))
-      return {Verdict::kBlock, "without a network, " + failure};
+    if (!is_running || !IsCausedByIsolation(ErrorsOf(current)))
+      return {is_running ? Verdict::kBlock : Verdict::kNotChecked, "without a network, " + failure};
     return {Verdict::kNotChecked,
             "it cannot start without a network, which no trial has. That is no fault; the usual "
             "cause is an address or _site_ in network.host"};

@@ -1,5 +1,6 @@
 #include "controller/cli/commands/rollouts/keep_backups.h"
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <tuple>
@@ -74,8 +75,10 @@ class BackupRemoval {
       if (session_.options().verbose)
         session_.Say("kept " + DescribeJudged(one, request_.cluster()));
     }
-    if (unattended_ && !session_.options().verbose && !listed.kept().empty())
-      session_.Say("kept " + Count(listed.kept().size(), "backup") + "; --verbose says why");
+    const size_t kept = std::ranges::count_if(
+        listed.kept(), [](const auto& one) { return !one.backup().pulled(); });
+    if (unattended_ && !session_.options().verbose && kept > 0)
+      session_.Say("kept " + Count(kept, "backup") + "; --verbose says why");
     return complete_;
   }
 
