@@ -219,8 +219,9 @@ class RestorePlanner {
               " of another project uses. Restore in that project's directory, or on another host");
       }
       // Two nodes with one ID and one cluster UUID would count as one cluster.
-      const auto other = directory.empty() ? std::nullopt : ReadNodeMetadata(directory).node;
-      if (other && node_ids_.contains(other->name) && IsServiceContainer(container.labels))
+      if (directory.empty() || node_ids_.empty() || !IsServiceContainer(container.labels)) continue;
+      if (const auto other = ReadNodeMetadata(directory).node;
+          other && node_ids_.contains(other->name))
         return FailedPrecondition("this host already has the backup's cluster, in " +
                                   Label(container.labels, kWorkingDirLabel) +
                                   ". Restore there, or on another host; or first remove its "

@@ -2,11 +2,14 @@
 #include <algorithm>
 #include <array>
 
+#include "absl/strings/str_replace.h"
 #include "common/base/words.h"
 
 namespace drover {
 
-std::string PlainKey(const std::string& key) { return Joined(SplitList(Lower(key), "_-."), ""); }
+std::string PlainKey(const std::string& key) {
+  return absl::StrReplaceAll(Lower(key), {{"_", ""}, {"-", ""}, {".", ""}});
+}
 
 bool NamesSecret(const std::string& key) {
   static constexpr std::array<const char*, 9> kSecrets = {"password", "passwd",    "pass",

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/printed_commands.h"
+#include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/model/display_name.h"
 #include "controller/model/version.h"
@@ -337,7 +338,7 @@ StatusOr<PlanRequest> FirstHop(const PlanRequest& wanted, const ClusterSpec& spe
   if (hops.size() > 1) request.final_version = wanted.to_version;
   if (request.image.contains(kVersionMark)) {
     request.image_pattern = wanted.image;
-    request.image = Replaced(request.image, kVersionMark, request.to_version);
+    request.image = FillVersion(request.image, request.to_version);
   } else if (hops.size() > 1 && !request.image.empty()) {
     return InvalidArgument(
         "--image " + wanted.image + " is a single image, but the upgrade to " + wanted.to_version +

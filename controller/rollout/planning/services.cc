@@ -4,6 +4,7 @@
 #include <map>
 
 #include "common/base/printed_commands.h"
+#include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/grouping.h"
@@ -94,7 +95,7 @@ PlanRequest CompletedByFile(const PlanRequest& request, const ClusterSpec& spec)
   completed.follow_path = false;  // each version is one step away
   const bool names_image = request.kind == Kind::kUpgrade && !request.to_version.empty();
   if (names_image && request.image.empty()) {
-    completed.image = Replaced(spec.service->image, kVersionMark, request.to_version);
+    completed.image = FillVersion(spec.service->image, request.to_version);
   }
   return completed;
 }

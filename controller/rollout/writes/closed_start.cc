@@ -81,7 +81,7 @@ Loss LossByError(const Engine& e, const CopyEnded& ended) {
   Loss loss{.object = "", .reason = ended.error, .can_retry = true};
   if (!e.r().inventory || !ended.copy.losses.empty()) return loss;
   if (const auto count = OperationsToCopy(*e.plan().undo, e.r().inventory->marks); count > 0)
-    loss.object = DescribeOperations(*count) + " since the backup";
+    loss.object = Count(*count, "operation") + " since the backup";
   return loss;
 }
 

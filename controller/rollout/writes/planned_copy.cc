@@ -48,8 +48,6 @@ std::optional<uint64_t> OperationsToCopy(const Undo& undo, const WriteMarks& now
   return count;
 }
 
-std::string DescribeOperations(uint64_t count) { return Count(count, "operation"); }
-
 uint64_t OperationsOn(const std::string& name, const IndexMarks& index, const WriteMarks& before) {
   uint64_t count = 0;
   for (size_t i = 0; i < index.shards.size() && !IsSystemIndex(name, index); ++i) {
@@ -104,7 +102,7 @@ void PlanCopy(const World& world, bool has_outdated_backup, Plan* plan) {
               : std::vector<std::string>();
     text = (gone.empty() ? "" : "deletes index " + Join(gone, kMostNamedInCopy) + " again, and ") +
            "keeps what clients have written since the backup";
-    if (count > 0) text += " (" + DescribeOperations(*count) + " so far)";
+    if (count > 0) text += " (" + Count(*count, "operation") + " so far)";
     text +=
         ExpectedCopyTime(*plan, world) > kLongCopy
             ? "; search is down during that copy. For a short outage, add --discard-writes, and "
@@ -151,7 +149,7 @@ CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World&
   std::string evidence;
   if (!preview.obstacle.empty()) {
     const uint64_t count = OperationsToCopy(undo, world.contents.marks).value_or(0);
-    evidence = "no write can be kept" + (count > 0 ? " (" + DescribeOperations(count) + ")" : "") +
+    evidence = "no write can be kept" + (count > 0 ? " (" + Count(count, "operation") + ")" : "") +
                ": " + preview.obstacle;
   } else if (!losses.empty()) {
     evidence = "cannot be kept: " + Joined(DescribeLosses(losses), "; ");

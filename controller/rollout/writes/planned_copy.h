@@ -31,7 +31,6 @@ bool MayHaveWrites(const Plan& plan, const std::vector<MemberState>& states, con
 uint64_t OperationsOn(const std::string& name, const IndexMarks& index, const WriteMarks& before);
 // Those of all indexes. No value if the marks cannot say.
 std::optional<uint64_t> OperationsToCopy(const Undo& undo, const WriteMarks& now);
-std::string DescribeOperations(uint64_t count);
 // Whether an index of clients, or its definition, differs.
 bool HaveClientsWritten(const WriteMarks& before, const WriteMarks& now);
 

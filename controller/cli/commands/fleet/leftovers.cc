@@ -4,6 +4,7 @@
 #include "common/base/words.h"
 #include "controller/cli/attention_list.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/commands/fleet/place.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
 #include "controller/cli/render/text.h"
@@ -21,17 +22,6 @@ struct LeftoverArgs {
   std::string cluster, place, name, kind;
   bool yes = false;
 };
-
-struct Place {
-  std::string host, project, service;
-};
-
-// Of "HOST/PROJECT/SERVICE".
-std::optional<Place> ParsePlace(const std::string& text) {
-  const std::vector<std::string> parts = Split(text, '/');
-  if (parts.size() != 3 || Joined(parts, "/") != text) return std::nullopt;
-  return Place{parts[0], parts[1], parts[2]};
-}
 
 grpc::Status Ask(Session& session, const std::string& cluster,
                  v1::ListLeftoversResponse& response) {

@@ -2,6 +2,7 @@
 
 #include "common/base/words.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/commands/fleet/place.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -14,16 +15,16 @@ struct LogArgs {
 };
 
 Exit RunLogs(Session& session, const LogArgs& args) {
-  const std::vector<std::string> parts = Split(args.service, '/');
-  if (parts.size() != 3 || Joined(parts, "/") != args.service) {
+  const std::optional<Place> place = ParsePlace(args.service);
+  if (!place) {
     return session.Fail("`" + args.service +
                         "`: expected HOST/PROJECT/SERVICE, for example h1/search/opensearch; "
                         "drover host show HOST lists them");
   }
   v1::TailLogRequest request;
-  request.set_host(parts[0]);
-  request.set_project(parts[1]);
-  request.set_service(parts[2]);
+  request.set_host(place->host);
+  request.set_project(place->project);
+  request.set_service(place->service);
   request.set_lines(args.tail);
   request.set_follow(args.follow);
   grpc::ClientContext context;
