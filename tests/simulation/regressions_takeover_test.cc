@@ -21,6 +21,15 @@ TEST(Regression, ABackupFromBeforeTheFirstChangeOfSettings) {
     RestoredBackup at=16995)");
 }
 
+TEST(Regression, ARevertThatTheOtherControllerHasFinished) {
+  ExpectNoViolation(R"(
+    seed=8510768 undo=2 major full_stop watches
+    SecondController at=9145
+    ControllerDiesAfterAction count=38
+    DiskFull host=1 at=1091 lasts=59645
+    AgentDies host=2 at=637)");
+}
+
 TEST(Regression, ALateRequestThatTheBackupDoesNotKnow) {
   ExpectNoViolation(R"(
     seed=6700070037

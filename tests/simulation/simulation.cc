@@ -218,15 +218,19 @@ void Simulation::OperatorStarts() {
 void Simulation::FollowSuggestion(bool gives_up) {
   const rollout::Rollout& rollout = Active().rollout();
   std::optional<rollout::Request> chosen;
+  bool may_close = false;  // only a controller that has missed something may end that way
   for (const control::v1::Action& action : api::ActionsOf(rollout)) {
+    may_close = may_close || (Restored() && action.command().starts_with("drover rollout close "));
     for (const auto request :
          {rollout::Request::kResume, rollout::Request::kApprove, rollout::Request::kAbort}) {
       if (action.command() != "drover rollout " + Name(request) + " " + rollout.id.str()) continue;
       if (!chosen || (gives_up && request == rollout::Request::kAbort)) chosen = request;
     }
   }
+  if (may_close && rollout.phase == Phase::kPaused &&
+      (!chosen || (gives_up && chosen != rollout::Request::kAbort)))
+    return Command(rollout::Request::kClose);
   if (chosen) return Command(*chosen);
-  if (Restored() && !CheckRestoredData(rollout).ok()) return Command(rollout::Request::kClose);
   if (rollout.phase == Phase::kPaused) {
     promises_.Violated("dead end: paused, and no command is suggested: " + rollout.reason);
   }

@@ -126,7 +126,12 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
     offer->RollBack("Creates a new rollback plan.", rollout.plan->undo->rollout);
   offer->RollBackToSnapshot();
   offer->RollBackLastUpgrade();
-  if (is_stuck) offer->Close();
+  // Such as by retained data that is gone. A revert can be neither aborted nor replaced.
+  const bool is_blocked_revert = rollout.plan->Reverts() &&
+                                 !rollout::CanAsk(rollout, Request::kAbort).ok() &&
+                                 std::ranges::contains(rollout.checks, rollout::Verdict::kBlock,
+                                                       &rollout::CheckResult::verdict);
+  if (is_stuck || is_blocked_revert) offer->Close();
   for (const PlannedMember* member : failed) {
     // After a return, that would be the log of the previous container.
     if (LacksAgent(rollout, *member) || HasReturned(rollout)) continue;
