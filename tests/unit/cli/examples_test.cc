@@ -53,6 +53,12 @@ TEST_F(ExamplesTest, EveryCommandHasAnExampleThatParses) {
   EXPECT_GT(commands.size(), 60U);
 }
 
+TEST_F(ExamplesTest, AMinimumAgeWithoutARangeIsRefusedAndNotIgnored) {
+  EXPECT_THAT(
+      Run({"upgrade", "logs", "--to", "2.19.4", "--min-release-age", "3d", "--dry-run"}).err,
+      ::testing::HasSubstr("needs a range"));
+}
+
 TEST_F(ExamplesTest, TheShortHelpFitsAScreenAndNamesOnlyOptionsThatExist) {
   const std::string global = Run({"help", "all"}).out;
   for (const std::string command :

@@ -139,7 +139,8 @@ std::string UpgradeCommand(const PlanArgs& args) {
     command += " --sample " + std::to_string(rehearsal.sample);
   if (rehearsal.all) command += " --all-indices";
   if (!args.min_healthy_time.empty()) command += " --min-healthy-time " + args.min_healthy_time;
-  if (!args.min_release_age.empty()) command += " --min-release-age " + args.min_release_age;
+  if (!args.min_release_age.empty() && IsVersionRange(args.to))
+    command += " --min-release-age " + args.min_release_age;
   if (args.accept_downtime) command += " --accept-downtime";
   const WaiveArgs& waive = args.waive;
   for (const std::string& check : waive.checks) command += " --waive " + check;
@@ -226,6 +227,8 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
              "Required unless --image or --from-files is given")
           ->type_name("VERSION");
   sub->Validate([&args, to]() -> std::string {
+    if (!args.min_release_age.empty() && !IsVersionRange(args.to))
+      return "--min-release-age needs a range, such as --to patch";
     if (to->count() > 0 || args.from_files || !args.image.empty()) return "";
     return "--to is required, unless --image or --from-files is given. To see the newer "
            "releases: drover outdated " +
