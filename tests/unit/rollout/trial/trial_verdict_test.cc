@@ -54,6 +54,16 @@ TEST(TrialVerdictTest, ATrialThatLacksSomethingSaysSoAndDoesNotJudgeTheRunningCo
   }
 }
 
+TEST(TrialVerdictTest, CallsAMissingNetworkHarmlessOnlyIfTheRunningContainerFailsAlike) {
+  const std::string line = "java.net.UnknownHostException: artifacts";
+  EXPECT_THAT(JudgeTrial(ExitedTrial({line}, TrialOutcome::kExited)).evidence,
+              HasSubstr("That is no fault"));
+  const StartCheck alone =
+      JudgeTrial(ExitedTrial({line}, TrialOutcome::kNone), {.is_running = false});
+  EXPECT_EQ(alone.verdict, Verdict::kNotChecked);
+  EXPECT_THAT(alone.evidence, HasSubstr("artifacts"));
+}
+
 TEST(TrialVerdictTest, ATimeoutIsJudgedByItsLogAndByTheRunningDefinition) {
   OperationEnd end;
   end.trial.outcome = TrialOutcome::kTimedOut;
