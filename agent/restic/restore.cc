@@ -224,6 +224,11 @@ class Restorer {
     }
     // It also knows the directories, which this host may lack.
     if (about.contains("omitted")) shown["omitted"] = about.at("omitted");
+    for (const auto& [name, service] : plan_.config.services) {
+      if (service.built && !about.at("nodes").contains(name) &&
+          !engine_.InspectImage(service.image).ok())
+        shown["omitted"].push_back("the build context of " + name);
+    }
     if (!needs_up) return;
     std::vector<std::string> up =
         compose_.UpCommand(plan_.place).value_or(std::vector<std::string>());

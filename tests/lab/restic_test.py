@@ -105,7 +105,7 @@ class LongLostHostTest(ResticCase):
         self.shell(*self.compose, "cp", f"opensearch:{HOME}/config/root-ca.pem", str(self.tools.parent / "ca.pem"))
         self.client = self.login()
         self.seed(nodes)
-        self.call("PUT", "/_cluster/settings", {"persistent": OWN_SETTING})
+        self.call("PUT", "/_cluster/settings", {"persistent": OWN_SETTING, "transient": {"search.max_buckets": 999}})
         self.call("PUT", f"/_plugins/_security/api/internalusers/{USER[0]}", {"password": USER[1], "backend_roles": ["readall"]})
         self.call("PUT", "/_ingest/pipeline/stamp", {"processors": [{"set": {"field": "stamped", "value": True}}]})
         self.call("PUT", "/_index_template/logs",
@@ -117,7 +117,8 @@ class LongLostHostTest(ResticCase):
         self.lose_host(new_name)
         self.ends(0, ["restore", ".", "--plan", *self.options], *planned)
         self.assertEqual(list(self.directory.iterdir()), [])
-        self.ends(0, [*RESTORE, *self.options, "--password-file", str(admin)], "as in the backup: indexes, metadata")
+        self.ends(0, [*RESTORE, *self.options, "--password-file", str(admin)], "as in the backup: indexes, metadata",
+                  "not restored: transient cluster settings")
         self.assertEqual({name: (self.directory / name).read_bytes() for name in files}, files)
         self.assertEqual((self.directory / ".env").stat().st_mode & 0o777, 0o600)
         self.assertFalse((self.directory / "analysis/key").exists())
@@ -158,6 +159,19 @@ class LongLostHostTest(ResticCase):
         self.addCleanup(self.shell, *self.compose, "down", "--volumes", "--timeout", "0")
         self.ends(0, [*RESTORE, *self.options], "as in the backup")
         self.shell(*self.compose, "up", "-d")
+        self.assert_cluster(OLD)
+
+    def test_a_build_context_is_named_and_a_mounted_settings_file_is_closed(self):
+        write_file(self.directory / "opensearch.yml", "network.host: 0.0.0.0\ndiscovery.type: single-node\n")
+        write_file(self.directory / "app/Dockerfile", f"FROM {images.reference(OLD)}\n")
+        volumes = [f"data:{HOME}/data", f"./opensearch.yml:{HOME}/config/opensearch.yml"]
+        service = node("opensearch", images.reference(OLD), [], volumes)
+        write_file(self.directory / "compose.yaml", f"services:\n{service}  app:\n    build: ./app\nvolumes:\n  data:\n")
+        self.shell(*self.compose, "up", "-d", "opensearch")
+        self.seed()
+        self.ends(0, [*BACKUP, *self.options])
+        self.lose_host()
+        self.ends(0, [*RESTORE, *self.options], "the build context of app")
         self.assert_cluster(OLD)
 
     def test_a_moved_tag_an_anonymous_volume_and_files_outside_the_project(self):

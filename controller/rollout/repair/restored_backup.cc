@@ -24,16 +24,18 @@ void CompareWithBackup(Engine& e, const World& world,
   for (const auto& [name, section] : backup->inventory.sections) {
     SectionChanges changes = CompareSection(name, backup->inventory, now);
     if (backup->is_copy && name == kRepositorySection) changes.changed.clear();
-    // No restart keeps these.
-    std::erase_if(changes.missing,
-                  [](const std::string& one) { return one.starts_with("transient "); });
+    const auto is_transient = [](const std::string& one) { return one.starts_with("transient "); };
+    const bool lost_transient = std::erase_if(changes.missing, is_transient) > 0;
+    if (lost_transient)
+      e.r().outcome.emplace_back(
+          "not restored: transient cluster settings, which no restart keeps");
     missing.insert(missing.end(), changes.missing.begin(), changes.missing.end());
     if (!changes.error.empty()) {
       e.r().outcome.push_back("not compared with the backup: " + name + ": " + changes.error);
     } else if (!changes.changed.empty()) {
       e.r().outcome.push_back("changed since the backup: " + Join(changes.changed));
     } else if (changes.missing.empty()) {
-      same.push_back(name);
+      same.push_back(lost_transient ? "persistent " + name : name);
     }
   }
   for (const auto& [index, count] : backup->inventory.documents) {
