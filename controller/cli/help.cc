@@ -40,7 +40,8 @@ constexpr char kContinueOption[] =
 constexpr char kDowntimeOption[] =
     "  --accept-downtime     With --yes: allow search to be down, as on one node\n";
 constexpr char kPasswordOption[] =
-    "  --password-file FILE  With a directory: the password of --user (default admin)\n";
+    "  --password-file FILE  With a directory: the password of --user (default: the last one, or "
+    "admin)\n";
 
 void PutUnder(const char* heading, ArgParser& command, std::initializer_list<const char*> names) {
   for (const char* name : names) {
@@ -110,7 +111,8 @@ std::string ShortHelp(const std::string& command) {
        {"Install the agent on each host over SSH, and register the clusters there.\n"
         "Run it again after a change of the password or the nodes.",
         "USER@HOST...",
-        asking + "  --password-file FILE  The OpenSearch password of --user (default admin)\n"
+        asking + "  --password-file FILE  The OpenSearch password of --user (default: the last "
+                 "one, or admin)\n"
                  "  --cluster NAME        Update only this cluster; needs no host\n"}}};
   const auto found = screens.find(command);
   if (found == screens.end()) return "";
@@ -125,7 +127,7 @@ std::string ShortHelp(const std::string& command) {
 std::string GlobalOptionsSection(const std::string& command) {
   if (ShortHelp(command).find(kPasswordOption) == std::string::npos) return "";
   return R"(Global options:
-  --user USER                 With a directory: the OpenSearch user (default admin)
+  --user USER                 With a directory: the OpenSearch user (default: the last one, or admin)
   --password-file FILE        File with that user's password; - is standard input
   For the others, such as --output and --verbose: drover help all
 

@@ -301,7 +301,8 @@ void AddPathOptions(ArgParser& command, GlobalOptions& options, const NeedsByCom
 void AddOptions(ArgParser& app, GlobalOptions& options, const NeedsByCommand& needs) {
   app.add_flag("--local", options.local,
                "Single-host mode: use this host's own controller, and start it if needed");
-  app.add_option("--user", options.user, "OpenSearch user, in single-host mode (default admin)")
+  app.add_option("--user", options.user,
+                 "OpenSearch user, in single-host mode (default: the last one, or admin)")
       ->type_name("USER");
   app.add_option("--password-file", options.password_file,
                  "File with that user's password; - is standard input")
