@@ -63,6 +63,7 @@ class LongTest(ServingCase):
         self.shell(*self.compose, "up", "-d")
         wait_until("the agent's next request", lambda: "nothing to repair" in self.says(("repair", ".", "--plan")), 30)
         self.shell(*self.compose, "stop", "dashboards")
+        self.type_hint(self.says(("status", "."), "needs attention (1)", "last unattended run"), r"dismiss run \w+")
         self.says(("status", "."), "nothing needs attention")
 
         self.edit(images.reference(NEW, companion.REPOSITORY), images.reference("3.8.0", companion.REPOSITORY))
@@ -86,7 +87,7 @@ class LongTest(ServingCase):
         started = self.started_at()
         self.says((*UPGRADE, "--continue"), status=0)
         self.assertEqual(self.started_at(), started)
-        self.says(("rollback", ".", "--plan"), "Dashboards has copied", "originals in .kibana_1")
+        self.says(("rollback", ".", "--plan"), "keeps every write", status=0)
 
         self.call("POST", "/_aliases", {"actions": [{"remove": {"index": ".kibana_2", "alias": ".kibana"}},
                                                     {"add": {"index": ".kibana_1", "alias": ".kibana"}}]})

@@ -75,7 +75,7 @@ class LongReleasesTest(SafeguardCase):
         self.says(rollback, 1, "roll back that one first")
         [last] = [one for one in self.leftovers("COLD_COPY") if one["rollout"] == ids[1]]
         self.says(("--local", "leftovers", "remove", f"{last['host']}/single-host/opensearch", last["name"], "--yes"), 0)
-        self.says(rollback, 0, "automatic upgrades")
+        self.says(rollback, 0, "timers and version ranges skip")
         self.assert_cluster(OLD)
         self.says((*PATCH, "--max-backup-age", "1s"), 0, f"{NEW} is held back", "removed volume backup", "removed image")
         self.assertEqual(self.images(), [dashboards, f"proxied/opensearch:{OLD}", f"proxied/opensearch:{NEW}"])
