@@ -108,6 +108,9 @@ class LongTest(SafeguardCase):
 
     def full_disk(self):
         self.write_logs()
+        # A merge that ended later would free the disk again.
+        self.call("POST", "/logs/_forcemerge?max_num_segments=1")
+        self.call("POST", "/logs/_refresh")
         usage = shutil.disk_usage(self.disk)
         run(["fallocate", "-l", str(usage.free - usage.total * 3 // 100), self.disk / "other"])
         wait_until("the flood stage", lambda: not self.accepts_writes(), 120, every=1)
