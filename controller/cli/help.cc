@@ -40,8 +40,7 @@ constexpr char kContinueOption[] =
 constexpr char kDowntimeOption[] =
     "  --accept-downtime     With --yes: allow search to be down, as on one node\n";
 constexpr char kPasswordOption[] =
-    "  --password-file FILE  With a directory: the password of --user (default: the last one, or "
-    "admin)\n";
+    "  --password-file FILE  With a directory: the password of --user\n";
 
 void PutUnder(const char* heading, ArgParser& command, std::initializer_list<const char*> names) {
   for (const char* name : names) {
@@ -111,8 +110,7 @@ std::string ShortHelp(const std::string& command) {
        {"Install the agent on each host over SSH, and register the clusters there.\n"
         "Run it again after a change of the password or the nodes.",
         "USER@HOST...",
-        asking + "  --password-file FILE  The OpenSearch password of --user (default: the last "
-                 "one, or admin)\n"
+        asking + "  --password-file FILE  The OpenSearch password of --user\n"
                  "  --cluster NAME        Update only this cluster; needs no host\n"}}};
   const auto found = screens.find(command);
   if (found == screens.end()) return "";
