@@ -2,11 +2,12 @@
 
 #include <algorithm>
 
-#include "absl/strings/match.h"
 #include "common/base/words.h"
 
 namespace drover::web {
 namespace {
+
+bool SameName(std::string_view a, std::string_view b) { return Lower(a) == Lower(b); }
 
 int HexDigit(char c) {
   if (c >= '0' && c <= '9') return c - '0';
@@ -36,7 +37,7 @@ std::string Decode(std::string_view text) {
 std::string Request::Get(std::string_view name) const {
   const Header* found = nullptr;
   for (const Header& header : headers) {
-    if (!absl::EqualsIgnoreCase(header.name, std::string(name))) continue;
+    if (!SameName(header.name, name)) continue;
     if (found != nullptr) return "";
     found = &header;
   }
@@ -46,8 +47,7 @@ std::string Request::Get(std::string_view name) const {
 std::string Request::GetList(std::string_view name) const {
   std::string list;
   for (const Header& header : headers) {
-    if (absl::EqualsIgnoreCase(header.name, std::string(name)))
-      list += (list.empty() ? "" : ",") + header.value;
+    if (SameName(header.name, name)) list += (list.empty() ? "" : ",") + header.value;
   }
   return list;
 }
