@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 
 namespace drover::jobs {
@@ -27,11 +28,14 @@ ShardReader::ShardReader(NodeAccess node, ShardRange range, bool with_source)
       largest_(opensearch::LargestPage(range_.settings)),
       window_(with_source ? std::min(kFirstWindow, largest_) : largest_) {}
 
+std::string ShardReader::SearchOptions() const {
+  return "preference=_shards:" + std::to_string(range_.shard) + "&" +
+         opensearch::WithoutPipeline(range_.settings);
+}
+
 StatusOr<Documents> ShardReader::ReadWindow(uint64_t to, bool with_source) {
   DROVER_ASSIGN_OR_RETURN(const auto client, node_(/*has_failed=*/false));
-  opensearch::PageReader reader(*client, range_.index,
-                                "preference=_shards:" + std::to_string(range_.shard) + "&" +
-                                    opensearch::WithoutPipeline(range_.settings),
+  opensearch::PageReader reader(*client, range_.index, SearchOptions(),
                                 {{"size", largest_},
                                  {"_source", with_source},
                                  {"query", OperationsBetween(range_.from, to)}});
@@ -64,9 +68,30 @@ StatusOr<Documents> ShardReader::ReadSingly() {
   return page;
 }
 
+StatusOr<uint64_t> ShardReader::EndOfWindow() {
+  if (!is_sparse_) return std::min(range_.from + window_, range_.to);
+  DROVER_ASSIGN_OR_RETURN(const auto client, node_(/*has_failed=*/false));
+  DROVER_ASSIGN_OR_RETURN(
+      const nlohmann::json answer,
+      AskForDocuments(*client, "POST",
+                      "/" + opensearch::Escape(range_.index) +
+                          "/_search?allow_partial_search_results=false&" + SearchOptions(),
+                      opensearch::Dump({{"from", window_ - 1},
+                                        {"size", 1},
+                                        {"_source", false},
+                                        {"track_total_hits", false},
+                                        {"query", OperationsBetween(range_.from, range_.to)},
+                                        {"sort", nlohmann::json::array({"_seq_no"})}})));
+  const nlohmann::json& last = opensearch::At(answer, {"hits", "hits"});
+  if (last.empty()) return range_.to;
+  return std::max(opensearch::Unsigned(opensearch::At(last.front(), {"sort"}).front()),
+                  range_.from) +
+         1;
+}
+
 StatusOr<Documents> ShardReader::Next() {
   while (listed_.empty() && range_.from < range_.to) {
-    const uint64_t to = std::min(range_.from + window_, range_.to);
+    DROVER_ASSIGN_OR_RETURN(const uint64_t to, EndOfWindow());
     StatusOr<Documents> page = ReadWindow(to, with_source_);
     // The answer may have been too long, for the agent or for the node's heap.
     if (!page.ok() && with_source_) {
@@ -78,12 +103,13 @@ StatusOr<Documents> ShardReader::Next() {
       continue;
     }
     DROVER_RETURN_IF_ERROR(page.status());
-    range_.from = to;
+    is_sparse_ = 2 * page->size() < to - std::exchange(range_.from, to);
+    if (page->empty()) continue;
     size_t bytes = 1;
     for (const opensearch::StoredDocument& one : *page) bytes += one.source.size();
-    window_ =
-        std::clamp<uint64_t>(window_ * kWindowBytes / bytes, 1, std::min(4 * window_, largest_));
-    if (!page->empty()) return page;
+    window_ = std::clamp<uint64_t>(page->size() * kWindowBytes / bytes, 1,
+                                   std::min(4 * window_, largest_));
+    return page;
   }
   return ReadSingly();
 }

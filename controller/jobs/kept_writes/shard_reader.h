@@ -27,8 +27,9 @@ struct ShardRange {
 // A query for such a range.
 nlohmann::json OperationsBetween(uint64_t from, uint64_t to);
 
-// It searches a window of numbers at a time, which follows the size of the documents. In a shrunk
-// index, several documents share a number.
+// It searches a window of numbers at a time, which follows the size of the documents. Where most
+// numbers have no document any more, it first asks where a full window ends. In a shrunk index,
+// several documents share a number.
 class ShardReader {
  public:
   ShardReader(NodeAccess node, ShardRange range, bool with_source);
@@ -38,6 +39,8 @@ class ShardReader {
   [[nodiscard]] const std::string& last_failure() const { return last_failure_; }
 
  private:
+  [[nodiscard]] std::string SearchOptions() const;
+  StatusOr<uint64_t> EndOfWindow();
   StatusOr<opensearch::Documents> ReadWindow(uint64_t to, bool with_source);
   StatusOr<opensearch::Documents> ReadSingly();
   // An error only if the node is lost.
@@ -47,7 +50,8 @@ class ShardReader {
   ShardRange range_;  // what is left
   const bool with_source_;
   const uint64_t largest_;
-  uint64_t window_;
+  uint64_t window_;  // in documents
+  bool is_sparse_ = false;
   opensearch::Documents listed_;  // of a window that could not be read at once
   std::string last_failure_ = "they have no _source";
 };
