@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <future>
 #include <memory>
 
 #include "controller/opensearch/observe.h"
@@ -31,6 +32,19 @@ Status CheckDisks(opensearch::RestClient& live, const rollout::Watermark& waterm
   return OkStatus();
 }
 
+uint64_t DocumentsDone(const KeptIndexes& results) {
+  uint64_t done = 0;
+  for (const auto& [name, result] : results) done += HandledDocuments(result) + result.deleted();
+  return done;
+}
+
+void AddResult(const control::v1::KeptIndex& more, control::v1::KeptIndex* sum) {
+  sum->set_created(sum->created() + more.created());
+  sum->set_updated(sum->updated() + more.updated());
+  sum->set_deleted(sum->deleted() + more.deleted());
+  if (!more.reason().empty()) NoteNotKept(more.reason(), more.not_kept(), more.can_retry(), sum);
+}
+
 }  // namespace
 
 CopyWait WithStallLimit(CopyWait wait, std::function<std::chrono::steady_clock::time_point()> now) {
@@ -54,21 +68,29 @@ CopyRun::~CopyRun() { job_.plan.live->RepeatWhileBusy(nullptr); }
 Status CopyRun::Wait(Millis delay) {
   job_.retained.KeepAlive();
   Status waited = job_.wait(delay);
-  stop_.Update(waited);
+  Stop(waited).IgnoreError();
   return waited;
 }
 
-Status CopyRun::GoOn(Millis delay) {
-  DROVER_RETURN_IF_ERROR(stop_);
-  DROVER_RETURN_IF_ERROR(Wait(delay));
-  const auto now = std::chrono::steady_clock::now();
-  if (now < next_check_ || delay > Millis(0) || total == 0) return OkStatus();
-  next_check_ = now + kCheckInterval;
-  uint64_t done = 0;
-  for (const auto& [name, result] : results) done += HandledDocuments(result) + result.deleted();
-  job_.progress(index_, std::min(done, total), total);
-  stop_.Update(CheckDisks(*job_.plan.live, job_.plan.watermark));
+Status CopyRun::Stop(const Status& error) {
+  const std::scoped_lock lock(mutex_);
+  stop_.Update(error);
   return stop_;
+}
+
+Status CopyRun::GoOn(Millis delay) {
+  DROVER_RETURN_IF_ERROR(Stop(OkStatus()));
+  DROVER_RETURN_IF_ERROR(Wait(delay));
+  {
+    const std::scoped_lock lock(mutex_);
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_check_ || delay > Millis(0) || total == 0) return OkStatus();
+    next_check_ = now + kCheckInterval;
+    uint64_t done = DocumentsDone(results);
+    for (const auto& [host, documents] : done_by_host_) done += documents;
+    job_.progress(index_, std::min(done, total), total);
+  }
+  return Stop(CheckDisks(*job_.plan.live, job_.plan.watermark));
 }
 
 Status CopyRun::ForEachShard(ShardsToCopy shards,
@@ -78,7 +100,10 @@ Status CopyRun::ForEachShard(ShardsToCopy shards,
     return std::pair(!job_.retained.IsOpen(one.second.node), one.second.node);
   });
   for (const auto& [name, shard] : shards) {
-    index_ = name;
+    {
+      const std::scoped_lock lock(mutex_);
+      index_ = name;
+    }
     const StatusOr<NodeAccess> access = job_.retained.Open(shard.node, name);
     if (!job_.retained.IsOpen(shard.node)) return access.status();
     DROVER_RETURN_IF_ERROR(copy(name, shard, access));
@@ -86,12 +111,43 @@ Status CopyRun::ForEachShard(ShardsToCopy shards,
   return OkStatus();
 }
 
+Status CopyRun::ForEachShardByHost(const ShardsToCopy& shards, const HostStep& copy) {
+  std::map<std::string, ShardsToCopy> by_host;
+  for (const auto& one : shards) by_host[job_.retained.HostOf(one.second.node)].push_back(one);
+  const auto work = [&](const std::string& host) {
+    KeptIndexes own;
+    const CopyWait go_on = [&](Millis delay) {
+      {
+        const std::scoped_lock lock(mutex_);
+        done_by_host_[host] = DocumentsDone(own);
+      }
+      return GoOn(delay);
+    };
+    const auto step = [&](const auto&... shard) { return copy(shard..., &own, go_on); };
+    Stop(ForEachShard(by_host.at(host), step)).IgnoreError();
+    return own;
+  };
+  std::vector<std::future<KeptIndexes>> threads;
+  // The first runs in this thread, whose requests can be canceled.
+  for (const auto& [host, unused] : by_host)
+    threads.push_back(
+        std::async(threads.empty() ? std::launch::deferred : std::launch::async, work, host));
+  for (const auto& thread : threads) thread.wait();
+  for (auto& thread : threads) {
+    for (const auto& [name, result] : thread.get()) AddResult(result, &results[name]);
+  }
+  done_by_host_.clear();
+  return Stop(OkStatus());
+}
+
 bool CopyRun::IsEndedBy(const Status& error) const {
+  const std::scoped_lock lock(mutex_);
   return !error.ok() && (!stop_.ok() || error.code() == StatusCode::kUnavailable ||
                          error.code() == StatusCode::kAborted);
 }
 
 Status CopyRun::Explain(const Status& error) const {
+  const std::scoped_lock lock(mutex_);
   return error.ok() || stop_.ok() ? error : MakeStatus(stop_.code(), Message(error));
 }
 

@@ -5,6 +5,8 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,6 +48,12 @@ class CopyRun {
   Status ForEachShard(ShardsToCopy shards,
                       const std::function<Status(const std::string& index, const ChangedShard&,
                                                  const StatusOr<NodeAccess>&)>& copy);
+  // The same with a thread for each host. Each has its own `results` and `go_on` until all have
+  // ended.
+  using HostStep = std::function<Status(const std::string& index, const ChangedShard&,
+                                        const StatusOr<NodeAccess>&, KeptIndexes* results,
+                                        const CopyWait& go_on)>;
+  Status ForEachShardByHost(const ShardsToCopy& shards, const HostStep& copy);
   // Whether that error concerns more than one index.
   [[nodiscard]] bool IsEndedBy(const Status& error) const;
   // The same, with a code that says whether it may pass.
@@ -56,8 +64,12 @@ class CopyRun {
 
  private:
   Status Wait(Millis delay);
+  // Returns the first error that it was given.
+  Status Stop(const Status& error);
 
   const CopyJob& job_;
+  mutable std::mutex mutex_;                      // for the members below
+  std::map<std::string, uint64_t> done_by_host_;  // documents that are not in `results` yet
   std::string index_;
   std::chrono::steady_clock::time_point next_check_;
   Status stop_;

@@ -170,7 +170,7 @@ StatusOr<const RetainedState*> RetainedCluster::Read() {
 
 void RetainedCluster::KeepAlive() {
   const auto now = std::chrono::steady_clock::now();
-  if (now < next_look_) return;
+  if (now < next_look_.load()) return;
   next_look_ = now + kRehearsalLease / 6;
   for (const RetainedSource& source : sources_)
     RehearsalHost(*parts_.rehearsal_hosts, source.host, source.id).Look().IgnoreError();

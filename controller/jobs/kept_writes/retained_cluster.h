@@ -3,6 +3,7 @@
 #ifndef DROVER_CONTROLLER_JOBS_KEPT_WRITES_RETAINED_CLUSTER_H_
 #define DROVER_CONTROLLER_JOBS_KEPT_WRITES_RETAINED_CLUSTER_H_
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -51,6 +52,8 @@ class RetainedCluster {
   // Only the first success starts nodes. No copy of a shard can be chosen before every node has
   // shown what it has, or has failed to start.
   StatusOr<const RetainedState*> Read();
+  [[nodiscard]] const std::string& HostOf(size_t node) const { return sources_[node].host; }
+  // These three may run side by side for the nodes of different hosts.
   [[nodiscard]] bool IsOpen(size_t node) const;
   // Also lifts what keeps that index from being read. It is valid until the next call.
   StatusOr<NodeAccess> Open(size_t node, const std::string& index);
@@ -73,7 +76,7 @@ class RetainedCluster {
   const std::function<Status(Millis)> wait_;
   std::map<std::string, Host> hosts_;
   bool is_read_ = false;
-  std::chrono::steady_clock::time_point next_look_;
+  std::atomic<std::chrono::steady_clock::time_point> next_look_;
   std::mutex mutex_;
   RetainedState state_;                   // guarded by mutex_ during Read
   std::pair<uint64_t, uint64_t> newest_;  // likewise

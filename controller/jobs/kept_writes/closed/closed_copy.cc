@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <mutex>
 #include <ranges>
 #include <set>
 #include <string>
@@ -121,10 +122,10 @@ class ClosedCopier {
   }
 
   // An error that concerns only this index is noted, and the copy goes on.
-  Status Judge(const std::string& name, const Status& status) {
+  Status Judge(const std::string& name, const Status& status, KeptIndexes* results = nullptr) {
     if (status.ok() || run_.IsEndedBy(status)) return status;
     failed_.insert(name);
-    NoteNotKept(status, 0, &results_[name]);
+    NoteNotKept(status, 0, &(results == nullptr ? results_ : *results)[name]);
     return OkStatus();
   }
 
@@ -264,21 +265,26 @@ class ClosedCopier {
   }
 
   Status CopyShard(const std::string& name, const ChangedShard& shard,
-                   const StatusOr<NodeAccess>& access) {
+                   const StatusOr<NodeAccess>& access, KeptIndexes* results,
+                   const CopyWait& go_on) {
+    std::unique_lock lock(shards_mutex_);
     if (failed_.contains(name)) return OkStatus();
     IndexWork& work = plan_.indexes[name];
     const ClosedShardOrder order{IndexOf(name),
                                  shard,
                                  writable_.contains(name),
                                  work.is_whole || IsAuditLog(name),
-                                 std::bind_front(&CopyRun::GoOn, &run_),
-                                 work.lacks_marks || job_.plan.writes.backup().is_read};
+                                 go_on,
+                                 work.lacks_marks || job_.plan.writes.backup().is_read,
+                                 &settings_mutex_};
+    lock.unlock();
     const Status copied =
-        access.ok() ? CopyClosedShard(*access, live_, order, &results_[name]) : access.status();
+        access.ok() ? CopyClosedShard(*access, live_, order, &(*results)[name]) : access.status();
+    lock.lock();
     // What stays there is not copied.
     if (copied.ok())
       std::erase_if(work.shards, [&](const ChangedShard& one) { return one.shard == shard.shard; });
-    return Judge(name, copied);
+    return Judge(name, copied, results);
   }
 
   Status CopyShards(const Indexes& names) {
@@ -292,7 +298,7 @@ class ClosedCopier {
       }
     }
     DROVER_RETURN_IF_ERROR(RaisePrimaryTerms(live_, terms, std::bind_front(&CopyRun::GoOn, &run_)));
-    return run_.ForEachShard(std::move(shards), std::bind_front(&ClosedCopier::CopyShard, this));
+    return run_.ForEachShardByHost(shards, std::bind_front(&ClosedCopier::CopyShard, this));
   }
 
   // Then the backup's indexes keep that name.
@@ -388,6 +394,7 @@ class ClosedCopier {
   CopyRun run_;
   KeptIndexes& results_ = run_.results;
   const RetainedState* retained_ = nullptr;
+  std::mutex shards_mutex_, settings_mutex_;  // the first is for all members, in CopyShard
   LiveState present_;
   ClosedPlan plan_;
   bool is_planned_ = false;

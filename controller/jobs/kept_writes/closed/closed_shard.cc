@@ -153,6 +153,7 @@ class ClosedShardCopier {
     // These were deleted and created again, with a lower version. A deletion keeps its own for
     // this long.
     const char* setting = "index.gc_deletes";
+    const std::scoped_lock lock(*order_.settings);
     const std::string path = IndexPath() + "/_settings";
     DROVER_RETURN_IF_ERROR(ChangeDefinition(live_, "PUT", path, {{setting, "-1"}}));
     const uint64_t deleted = result_.deleted();

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <mutex>
 
 #include "controller/jobs/kept_writes/index_definition.h"
 #include "controller/jobs/kept_writes/shard_choice.h"
@@ -23,6 +24,7 @@ struct ClosedShardOrder {
   // The live shard can have operations that the retained one has never had: those of another
   // history, or with a mark from after the restore, those of a plugin and unacknowledged ones.
   bool checks_mark = false;
+  std::mutex* settings = nullptr;  // held while one of the index is changed for this shard
 };
 
 // Keeps their routing and versions. Adds to the counts of `result`, and may be repeated.
