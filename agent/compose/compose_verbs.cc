@@ -93,6 +93,7 @@ v1::OperationEnd ComposeVerbs::Examine(const v1::StartOperation& order, Time sta
 v1::HostReport ComposeVerbs::Report() {
   v1::HostReport report = reporter_.Report();
   rehearsals_.AddKept(&report);
+  retained_.AddRemovedBackups(&report);
   const std::lock_guard lock(files_mutex_);
   for (const v1::Project& project : report.projects()) {
     std::error_code missing;
@@ -162,7 +163,7 @@ Status ComposeVerbs::FollowLog(const v1::TailLog& request, const StopRequest& st
 
 bool ComposeVerbs::WaitForChange(Millis timeout) {
   // Called all the time, connected or not.
-  if (rehearsals_.Tend()) return true;
+  if (rehearsals_.Tend() || retained_.FreeDisks()) return true;
   trials_.RemoveLeftovers();
   starts_.RemoveLeftovers();
   const bool changed = watcher_.WaitForChange(timeout);

@@ -7,10 +7,8 @@
 #include <cctype>
 #include <filesystem>
 #include <nlohmann/json.hpp>
-#include <set>
 
 #include "agent/volumes/descriptor.h"
-#include "agent/volumes/translog.h"
 #include "common/base/files.h"
 #include "common/base/return_backup.h"
 #include "common/crypto/crypto.h"
@@ -87,8 +85,16 @@ StatusOr<ColdCopies::Copy> FillByLinks(ColdCopies::Copy copy, const WriteOnceFil
                                        const CopyOptions& options) {
   DROVER_ASSIGN_OR_RETURN(const Descriptor folder, MakeDataFolder(copy));
   DROVER_RETURN_IF_ERROR(CheckRoom(copy.data(), 0, "The volume backup of " + copy.source));
+  // A manifest and a sum need files that no longer change.
+  const std::string source = copy.live ? copy.data() + "/" + kKeptFolder : copy.source;
+  if (copy.live) {
+    DROVER_RETURN_IF_ERROR(MakeFolderIn(folder, kKeptFolder, source).status());
+    DROVER_RETURN_IF_ERROR(
+        LinkLiveData(copy.source, source, write_once, /*links=*/true, options).status());
+  }
   DROVER_ASSIGN_OR_RETURN(const LinkedTree tree,
-                          LinkTree(copy.source, copy.data(), write_once, options));
+                          LinkTree(source, copy.data(), write_once, options));
+  if (copy.live) fs::remove_all(folder.ProcPath() + "/" + kKeptFolder);
   DROVER_RETURN_IF_ERROR(SyncDisk(folder, copy.data()));
   const std::string manifest = FormatManifest(tree.manifest);
   DROVER_RETURN_IF_ERROR(WriteFileAtomically(copy.path + "/manifest", manifest, 0600));
@@ -113,13 +119,18 @@ StatusOr<ColdCopies::Copy> FillCopy(ColdCopies::Copy copy, const BackupCost& cos
                               " was not backed up: " + std::to_string(cost.copied_bytes >> 20) +
                               " MiB of it cannot be linked, and a copy would keep the node down");
   }
+  if (copy.live && (!cost.links || write_once.patterns.empty()))
+    return FailedPrecondition("the files in " + source + " cannot be linked");
+  if (copy.limit)
+    DROVER_RETURN_IF_ERROR(CheckWatermark(cost.directory, *copy.limit, cost.copied_bytes, "low"));
   if (cost.links && !write_once.patterns.empty()) {
     ColdCopies::Copy wanted = copy;
     if (cost.directory == source) wanted.location = LocationIn(source, copy.path);
     StatusOr<ColdCopies::Copy> linked = FillByLinks(wanted, write_once, options);
     const bool copy_may_work =
         !wanted.location.empty() || linked.status().code() == StatusCode::kUnimplemented;
-    if (linked.ok() || !copy_may_work || copy.temporary || !options.go_on().ok()) return linked;
+    if (linked.ok() || !copy_may_work || copy.temporary || copy.live || !options.go_on().ok())
+      return linked;
   }
   DROVER_ASSIGN_OR_RETURN(const Descriptor folder, MakeDataFolder(copy));
   DROVER_RETURN_IF_ERROR(CheckRoom(copy.path, cost.total_bytes, "The volume backup of " + source));
@@ -127,57 +138,6 @@ StatusOr<ColdCopies::Copy> FillCopy(ColdCopies::Copy copy, const BackupCost& cos
   DROVER_ASSIGN_OR_RETURN(copy.sum, CopyTree(source, copy.data(), options));
   DROVER_RETURN_IF_ERROR(SyncDisk(folder, copy.path));
   return copy;
-}
-
-StatusOr<Manifest> ReadManifest(const ColdCopies::Copy& copy) {
-  const std::string path = copy.path + "/manifest";
-  DROVER_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, size_t{1} << 30));
-  if (crypto::Sha256Hex(text) != copy.manifest_sha256) return DataLoss(path + " is damaged");
-  return ParseManifest(text);
-}
-
-bool LacksData(const ColdCopies::Copy& copy) {
-  std::error_code error;
-  return !copy.source.empty() &&
-         (fs::is_empty(copy.data(), error) || error == std::errc::no_such_file_or_directory);
-}
-
-// The bytes of shared files that a restore into `target` has to copy. DATA_LOSS if an entry is not
-// as in the manifest.
-StatusOr<uint64_t> CompareWithManifest(const ColdCopies::Copy& copy, const std::string& target) {
-  if (copy.manifest_sha256.empty()) return uint64_t{0};
-  DROVER_ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(copy));
-  struct stat top {};
-  if (::stat(target.c_str(), &top) != 0) return FileFailure(target, "inspected");
-  uint64_t bytes = 0;
-  for (const auto& [name, recorded] : manifest) {
-    const std::string path = copy.data() + "/" + name;
-    struct stat now {};
-    if (::lstat(path.c_str(), &now) != 0)
-      return errno == ENOENT ? DataLoss(path + " is missing") : FileFailure(path, "inspected");
-    if (S_ISREG(recorded.mode) && now.st_size != recorded.size)
-      return DataLoss(path + " is damaged");
-    // The backup was made by links, so they work between these two unless the data has moved.
-    const bool links = (now.st_dev == top.st_dev || target == copy.source) &&
-                       now.st_uid == recorded.uid && now.st_gid == recorded.gid &&
-                       now.st_mode == recorded.mode;
-    if (recorded.shared && !links) bytes += static_cast<uint64_t>(recorded.size);
-  }
-  return bytes;
-}
-
-// The first path in `source` that matches a pattern and `counts`; empty if there is none.
-StatusOr<std::string> FindMatch(const std::string& source, const std::vector<std::string>& patterns,
-                                const std::function<bool(const std::string&)>& counts) {
-  std::error_code error;
-  for (fs::recursive_directory_iterator it(source, error), end; !error && it != end;
-       it.increment(error)) {
-    const std::string path = it->path().lexically_relative(source);
-    if (path == kKeptFolder) it.disable_recursion_pending();
-    if (MatchesAny(patterns, path) && counts(path)) return path;
-  }
-  if (error) return Internal(source + " cannot be read: " + error.message());
-  return "";
 }
 
 }  // namespace
@@ -201,6 +161,26 @@ Status CheckRoom(const std::string& folder, uint64_t bytes, const std::string& w
                         " has " + std::to_string(free >> 20) + " MiB free; free disk space there");
 }
 
+// The margin is what a merge can write between two checks.
+Status CheckWatermark(const std::string& folder, const DiskLimit& limit, uint64_t added,
+                      const std::string& name) {
+  constexpr double kMiB = 1 << 20;
+  struct statvfs disk {};
+  if (::statvfs(folder.c_str(), &disk) != 0) return FileFailure(folder, "inspected");
+  const auto total = static_cast<double>(disk.f_blocks * disk.f_frsize);
+  const auto free = static_cast<double>(disk.f_bavail * disk.f_frsize);
+  const double needed = std::max(total * (100 - limit.max_used_percent) / 100,
+                                 static_cast<double>(limit.min_free_bytes)) +
+                        std::min(total / 50, 1024 * kMiB) + static_cast<double>(added);
+  if (free >= needed) return OkStatus();
+  return MakeStatus(StatusCode::kResourceExhausted,
+                    "the disk of " + folder + " has " +
+                        std::to_string(static_cast<int64_t>(free / kMiB)) +
+                        " MiB free, and the copy must leave the live node " +
+                        std::to_string(static_cast<int64_t>(needed / kMiB)) +
+                        " MiB, clear of its " + name + " disk watermark; free disk space there");
+}
+
 std::string ColdCopies::PathOf(const VolumePlace& place) const {
   return folder_ + "/" + place.project + "/" + place.service + "/" + place.name;
 }
@@ -220,6 +200,8 @@ StatusOr<ColdCopies::Copy> ColdCopies::Read(const VolumePlace& place) const {
     const json about = json::parse(*text);
     Copy copy{about.at("source"), path, {about.at("bytes"), about.at("files"), about.at("sha256")}};
     copy.temporary = about.value("temporary", false);
+    copy.live = about.value("live", false);
+    if (about.contains("limit")) copy.limit = {about.at("limit").at(0), about.at("limit").at(1)};
     if (!about.contains("manifest_sha256")) return copy;
     if (about.at("in_source")) {
       if (locate_) copy.source = locate_(place, copy.source, NameInSource(path));
@@ -252,7 +234,7 @@ StatusOr<ColdCopies::Copy> ColdCopies::Make(const VolumePlace& place, const std:
                                             const CopyOptions& options,
                                             const WriteOnceFiles& write_once) {
   StatusOr<Copy> copy = FindOrClear(place);
-  if (copy.ok() && copy->temporary)
+  if (copy.ok() && (copy->temporary || copy->live))
     return FailedPrecondition(copy->path + " is a temporary backup; use another name");
   if (copy.status().code() != StatusCode::kNotFound) return copy;
   return Create({source, PathOf(place), {}}, options, write_once);
@@ -266,10 +248,23 @@ StatusOr<ColdCopies::Copy> ColdCopies::MakeTemporary(const VolumePlace& place,
   if (copy.status().code() != StatusCode::kNotFound) return copy;
   for (const std::string& name : FoldersIn(PathOf({place.project, place.service, ""}))) {
     // One that stays is listed, and is no reason to do without the new one.
-    if (IsVolumeName(name)) Release({place.project, place.service, name}).IgnoreError();
+    const VolumePlace other{place.project, place.service, name};
+    if (IsVolumeName(name) && !Read(other).value_or(Copy()).live) Release(other).IgnoreError();
   }
   return Create({.source = source, .path = PathOf(place), .sum = {}, .temporary = true}, options,
                 write_once);
+}
+
+StatusOr<ColdCopies::Copy> ColdCopies::MakeLive(const VolumePlace& place, const std::string& source,
+                                                CopyOptions options,
+                                                const WriteOnceFiles& write_once,
+                                                const std::optional<DiskLimit>& limit) {
+  StatusOr<Copy> copy = FindOrClear(place);
+  if (copy.status().code() != StatusCode::kNotFound) return copy;
+  DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> others, NamesBesideNodes(source));
+  options.omitted.append_range(others);
+  return Create({.source = source, .path = PathOf(place), .sum = {}, .live = true, .limit = limit},
+                options, write_once);
 }
 
 std::string ColdCopies::TemporaryName(const std::string& project,
@@ -283,7 +278,7 @@ std::string ColdCopies::TemporaryName(const std::string& project,
 }
 
 Status ColdCopies::Release(const VolumePlace& place) {
-  if (const StatusOr<Copy> copy = Read(place); copy.ok() && !copy->temporary) {
+  if (const StatusOr<Copy> copy = Read(place); copy.ok() && !copy->temporary && !copy->live) {
     return FailedPrecondition(copy->path +
                               " is not a temporary backup, and was kept; see drover leftovers");
   }
@@ -319,6 +314,9 @@ StatusOr<ColdCopies::Copy> ColdCopies::Create(const Copy& wanted, const CopyOpti
     json about = {
         {"source", source}, {"bytes", sum.bytes}, {"files", sum.files}, {"sha256", sum.sha256}};
     if (copy->temporary) about["temporary"] = true;
+    if (copy->live) about["live"] = true;
+    if (const auto& limit = copy->limit)
+      about["limit"] = {limit->max_used_percent, limit->min_free_bytes};
     if (const std::string& marker = copy->checksum_marker; !copy->manifest_sha256.empty()) {
       about.update({{"manifest_sha256", copy->manifest_sha256},
                     {"in_source", !copy->location.empty()},
@@ -331,62 +329,6 @@ StatusOr<ColdCopies::Copy> ColdCopies::Create(const Copy& wanted, const CopyOpti
   error.clear();
   RemoveCopyAt(path, error);
   return filled;
-}
-
-Status ColdCopies::CheckExtract(const Copy& copy, const std::string& target) {
-  if (LacksData(copy)) return DataLoss("the files of the backup are missing from " + copy.data());
-  DROVER_ASSIGN_OR_RETURN(const uint64_t unshared, CompareWithManifest(copy, target));
-  DROVER_ASSIGN_OR_RETURN(const TreeLook look, LookAtTree(copy.data()));
-  if (look.files != copy.sum.files || (copy.manifest_sha256.empty() && look.bytes < copy.sum.bytes))
-    return DataLoss(copy.data() + " has changed since it was created");
-  return CheckRoom(target, copy.sum.bytes - copy.shared_bytes + unshared, "the restore");
-}
-
-Status ColdCopies::Extract(const Copy& copy, const std::string& target,
-                           const CopyOptions& options) {
-  const auto extract = [&]() -> StatusOr<TreeSum> {
-    if (copy.manifest_sha256.empty()) return CopyTree(copy.data(), target, options);
-    DROVER_ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(copy));
-    return RestoreLinkedTree(copy.data(), target, manifest, copy.checksum_marker, options);
-  };
-  options.total(copy.sum.bytes);
-  const StatusOr<TreeSum> sum = extract();
-  if (sum.ok() ? sum->sha256 == copy.sum.sha256 : sum.status().code() != StatusCode::kDataLoss) {
-    return sum.status();
-  }
-  return DataLoss("The volume backup " + copy.path + " has changed since it was created" +
-                  (sum.ok() ? "" : " (" + Message(sum.status()) + ")") +
-                  "; nothing was moved. If the upgrade took a snapshot, roll back with --tier 3");
-}
-
-StatusOr<ManifestEntry> ColdCopies::TopOf(const Copy& copy) {
-  if (!copy.manifest_sha256.empty()) {
-    DROVER_ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(copy));
-    return manifest.at("");
-  }
-  struct stat info {};
-  if (::stat(copy.data().c_str(), &info) != 0) return FileFailure(copy.data(), "inspected");
-  return ManifestEntryOf(info, false);
-}
-
-StatusOr<std::string> ColdCopies::FindAdded(const Copy& copy, const std::string& source,
-                                            const std::vector<std::string>& patterns) {
-  return FindMatch(source, patterns,
-                   [&copy](const std::string& path) { return !IsFile(copy.data() + "/" + path); });
-}
-
-StatusOr<std::string> ColdCopies::FindWritten(const Copy& copy, const std::string& source,
-                                              const std::vector<std::string>& patterns) {
-  std::set<std::string> compared;
-  const auto is_written = [&](const std::string& path) {
-    if (!path.ends_with(".tlog")) return !IsFile(copy.data() + "/" + path);
-    const std::string directory = "/" + fs::path(path).parent_path().string();
-    return compared.insert(directory).second &&
-           !IsTranslogUnwritten(copy.data() + directory, source + directory);
-  };
-  StatusOr<std::string> found = FindMatch(source, patterns, is_written);
-  if (!found.ok() || !found->empty()) return found;
-  return FindMatch(copy.data(), patterns, is_written);
 }
 
 std::vector<ColdCopies::Listed> ColdCopies::List() const {

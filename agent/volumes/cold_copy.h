@@ -2,6 +2,7 @@
 #ifndef DROVER_AGENT_VOLUMES_COLD_COPY_H_
 #define DROVER_AGENT_VOLUMES_COLD_COPY_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,17 @@ bool IsVolumeName(const std::string& name);
 // spare.
 Status CheckRoom(const std::string& folder, uint64_t bytes, const std::string& what);
 
+// A disk watermark of OpenSearch.
+struct DiskLimit {
+  double max_used_percent = 0;
+  uint64_t min_free_bytes = 0;
+};
+
+// RESOURCE_EXHAUSTED if the disk of `folder` would be near the limit with `added` more bytes.
+// `name` is that of the watermark.
+Status CheckWatermark(const std::string& folder, const DiskLimit& limit, uint64_t added,
+                      const std::string& name);
+
 // Below one folder, a copy each: FOLDER/PROJECT/SERVICE/NAME/data and its copy.json. A copy is
 // whole where copy.json is there; anything else in its place was cut off. Thread safe as long as no
 // two calls name the same copy.
@@ -49,6 +61,8 @@ class ColdCopies {
     std::string checksum_marker = {};
     uint64_t shared_bytes = 0;
     bool temporary = false;  // for the return of one node; without a `source` it has no data
+    bool live = false;       // its node was running
+    std::optional<DiskLimit> limit = std::nullopt;  // of a live one that may go to free its disk
     std::string data() const { return location.empty() ? path + "/data" : location; }
   };
   struct Listed {
@@ -75,14 +89,21 @@ class ColdCopies {
   // would copy more than 1 GiB. `source` may be empty.
   StatusOr<Copy> MakeTemporary(const VolumePlace& place, const std::string& source,
                                const CopyOptions& options, const WriteOnceFiles& write_once);
+  // The same as Make for a node that runs. FAILED_PRECONDITION if its files cannot be linked.
+  StatusOr<Copy> MakeLive(const VolumePlace& place, const std::string& source, CopyOptions options,
+                          const WriteOnceFiles& write_once, const std::optional<DiskLimit>& limit);
   // The name of the service's whole temporary copy, the last of several; empty if it has none.
   std::string TemporaryName(const std::string& project, const std::string& service) const;
-  // Removes a temporary copy, if it is there. FAILED_PRECONDITION for any other.
+  // Removes a temporary or live copy, if it is there. FAILED_PRECONDITION for any other.
   Status Release(const VolumePlace& place);
 
   // Whether the copy has all its files in their sizes, and the disk of `target` the space for
-  // Extract. Reads no contents.
+  // Extract. Reads no contents, except the few copied files of a live copy.
   static Status CheckExtract(const Copy& copy, const std::string& target);
+  // Reads what Extract would have to, so that an Extract soon afterwards need not. After DATA_LOSS,
+  // CheckExtract fails too.
+  static Status Verify(const Copy& copy, const CopyOptions& options);
+  static bool LacksData(const Copy& copy);
   // Fills the empty directory `target`. DATA_LOSS if the copy is not what it was.
   static Status Extract(const Copy& copy, const std::string& target, const CopyOptions& options);
   // The owner and mode that the copied directory itself had.

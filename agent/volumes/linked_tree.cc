@@ -96,11 +96,12 @@ std::optional<uint64_t> ChecksumInFooter(const Descriptor& file, int64_t size,
 }
 
 StatusOr<bool> IsIntact(const Entry& entry, const struct stat& info, const ManifestEntry& recorded,
-                        const std::string& marker, const CopyOptions& options) {
+                        const std::string& marker, const FileTrust& is_trusted,
+                        const CopyOptions& options) {
   const ManifestEntry now = ManifestEntryOf(info, true);
   if (!S_ISREG(info.st_mode) || now.size != recorded.size) return false;
   // It is still the live file, and nothing has touched it.
-  if (info.st_nlink > 1 && now == recorded) return true;
+  if ((info.st_nlink > 1 && now == recorded) || is_trusted(now, recorded)) return true;
   const Descriptor file = OpenOriginal(entry);
   if (!file.open()) return FileFailure(entry.path, "read");
   const std::optional<uint64_t> expected = ChecksumInFooter(file, now.size, marker);
@@ -143,6 +144,12 @@ class LiveCopier {
       if (!links_ || !S_ISREG(info->st_mode) || !MatchesAny(files_.patterns, prefix + path) ||
           budget_.Takes(*info))
         return false;
+      // No commit has it yet, and its link would go on growing.
+      if (!files_.checksum_marker.empty()) {
+        const Descriptor file = OpenOriginal(entry);
+        if (!file.open()) return FileFailure(entry.path, "read");
+        if (!ChecksumInFooter(file, info->st_size, files_.checksum_marker)) return true;
+      }
       DROVER_ASSIGN_OR_RETURN(const bool shared, sharer_.Share(entry, *info));
       if (!shared) return FailedPrecondition(prefix + path + " cannot be linked");
       shared_bytes_ += static_cast<uint64_t>(info->st_size);
@@ -243,6 +250,16 @@ StatusOr<LinkedTree> LinkTree(const std::string& source, const std::string& targ
   return tree;
 }
 
+StatusOr<std::vector<std::string>> NamesBesideNodes(const std::string& source) {
+  constexpr char kNodes[] = "nodes";
+  DROVER_ASSIGN_OR_RETURN(const Descriptor top, OpenFolder(source));
+  // The copy of a symbolic link could lead to the live data.
+  DROVER_RETURN_IF_ERROR(OpenFolderIn(top, kNodes, source + "/" + kNodes).status());
+  DROVER_ASSIGN_OR_RETURN(std::vector<std::string> names, NamesIn(top, source));
+  std::erase(names, kNodes);
+  return names;
+}
+
 StatusOr<uint64_t> LinkLiveData(const std::string& source, const std::string& target,
                                 const WriteOnceFiles& files, bool links, CopyOptions options) {
   LiveCopier copier(files, links, std::move(options));
@@ -252,7 +269,7 @@ StatusOr<uint64_t> LinkLiveData(const std::string& source, const std::string& ta
 
 StatusOr<TreeSum> RestoreLinkedTree(const std::string& source, const std::string& target,
                                     const Manifest& manifest, const std::string& checksum_marker,
-                                    CopyOptions options) {
+                                    const FileTrust& is_trusted, bool shares, CopyOptions options) {
   FileSharer sharer;
   uint64_t copied = 0, verified = 0;
   options.progress = [&, report = options.progress](uint64_t bytes) {
@@ -270,10 +287,11 @@ StatusOr<TreeSum> RestoreLinkedTree(const std::string& source, const std::string
     info->st_mode = (now.st_mode & S_IFMT) | (recorded.mode & 07777);
     if (!recorded.shared) return false;
     DROVER_ASSIGN_OR_RETURN(const bool intact,
-                            IsIntact(entry, now, recorded, checksum_marker, options));
+                            IsIntact(entry, now, recorded, checksum_marker, is_trusted, options));
     if (!intact) return DataLoss(entry.path + " is damaged");
     verified += static_cast<uint64_t>(now.st_size);
     options.progress(copied);
+    if (!shares) return true;
     // Changing the owner of a hard link would change the data that is being replaced too.
     if (now.st_uid == info->st_uid && now.st_gid == info->st_gid && now.st_mode == info->st_mode) {
       DROVER_ASSIGN_OR_RETURN(const bool shared, sharer.Share(entry, *info));

@@ -45,17 +45,24 @@ bool RulesOutLinks(int error);
 StatusOr<LinkedTree> LinkTree(const std::string& source, const std::string& target,
                               const WriteOnceFiles& files, CopyOptions options);
 
+// What a copy of a running node omits from its data directory, such as heap dumps and repositories.
+StatusOr<std::vector<std::string>> NamesBesideNodes(const std::string& source);
+
 // As LinkTree, for the data directory of a node that runs. Each shard and the node's metadata are
-// copied as of one moment each. Without `links`, write-once files are copied too. Returns the bytes
-// that are shared.
+// copied as of one moment each. Without `links`, write-once files are copied too. With a checksum
+// marker, those that are still being written are omitted. Returns the bytes that are shared.
 StatusOr<uint64_t> LinkLiveData(const std::string& source, const std::string& target,
                                 const WriteOnceFiles& files, bool links, CopyOptions options);
 
+// Whether a shared file needs no reading, by how it is now and how it was recorded.
+using FileTrust = std::function<bool(const ManifestEntry& now, const ManifestEntry& recorded)>;
+
 // Fills `target` from a tree that LinkTree made, with the owners and modes of its manifest.
-// DATA_LOSS if a shared file is damaged. The caller compares the sum.
+// DATA_LOSS if a shared file is damaged. The caller compares the sum. Without `shares`, the shared
+// files are only checked.
 StatusOr<TreeSum> RestoreLinkedTree(const std::string& source, const std::string& target,
                                     const Manifest& manifest, const std::string& checksum_marker,
-                                    CopyOptions options);
+                                    const FileTrust& is_trusted, bool shares, CopyOptions options);
 
 }  // namespace drover::agent
 

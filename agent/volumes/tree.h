@@ -56,6 +56,7 @@ struct CopyOptions {
   bool may_change = false;
   std::vector<std::string> omitted = {};  // patterns as for MatchesAny
   bool reverse = false;                   // takes the names in descending order
+  std::vector<std::string> shards = {};   // see RestoreVolume.shards
 };
 
 // Copies all in `source` but kKeptFolder into `target`, which is an empty folder: contents, links,

@@ -7,7 +7,7 @@
 #include "controller/driver/targets.h"
 #include "controller/jobs/file_downgrade.h"
 #include "controller/jobs/leftovers.h"
-#include "controller/rollout/planning/health/watermark.h"
+#include "controller/model/watermark.h"
 
 namespace drover::api {
 namespace {

@@ -11,9 +11,40 @@
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/writes/unkept_history.h"
 
 namespace drover::driver {
+namespace {
+
+// Nodes on two versions cannot be backed up for the older one. So without a repository, only an
+// upgrade that finishes another can go on, while the hosts have that one's volume backups.
+Status RelyOnEarlierBackups(store::RolloutStore& store, WorldObserver& observer,
+                            const rollout::ClusterSpec& spec, const rollout::World& world,
+                            rollout::PlanRequest* request) {
+  if (request->kind != rollout::Kind::kUpgrade || !rollout::RunsSeveralVersions(world.cluster))
+    return OkStatus();
+  request->without_repository = false;
+  DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory history, LoadHistory(store, spec.name));
+  const auto first = std::ranges::find_if(history.rollouts(), [&](const rollout::Rollout& one) {
+    return one.plan->links && NewImageRan(one) && history.UndoneBy(one.id.str()) == nullptr;
+  });
+  if (first == history.rollouts().end() || first->plan->backup != rollout::Backup::kColdCopies ||
+      first->plan->ClusterUuid() != world.cluster.cluster_uuid ||
+      rollout::ParseVersion(first->plan->from_version) != rollout::LowestVersion(world.cluster))
+    return OkStatus();
+  ObserveOptions options{.repository = false};
+  options.request.tier = 2;  // lists the volume backups
+  const rollout::World hosts = observer.Observe(spec, options);
+  request->without_repository = std::ranges::all_of(first->plan->members, [&](const auto& node) {
+    return hosts.cold_copies.contains(rollout::CopyName(node, first->backups.links().set.name));
+  });
+  return OkStatus();
+}
+
+}  // namespace
+
 namespace {
 
 Status CheckRangeApplies(const rollout::PlanRequest& request, const rollout::ClusterSpec& spec) {
@@ -81,6 +112,7 @@ StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
     return std::move(plan.checks);
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::World world, ObserveForPlan(wanted, spec, false));
+  DROVER_RETURN_IF_ERROR(RelyOnEarlierBackups(store_, observer_, spec, world, &wanted));
   return rollout::RunChecks(wanted, spec, world);
 }
 
@@ -111,6 +143,7 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
         *std::ranges::find(plan->checks, rollout::Verdict::kBlock, &rollout::CheckResult::verdict);
     StatusOr<rollout::Plan> rolling = DraftFor(exact.request, spec, nodes);
     if (rolling.ok() && rolling->Startable()) {
+      if (rolling->links) return rolling;
       rolling->checks.push_back(rollout::Judge(
           {.id = "V1", .title = "Volume backup", .repeat = rollout::Repeat::kOnce},
           rollout::Warn(
@@ -141,6 +174,7 @@ StatusOr<rollout::Plan> LiveCoordinator::DraftFor(const rollout::PlanRequest& wa
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(request.cluster));
   const bool with_cost = !request.adopt && !request.own_backup;
   DROVER_ASSIGN_OR_RETURN(const auto world, ObserveForPlan(request, spec, with_cost, nodes));
+  DROVER_RETURN_IF_ERROR(RelyOnEarlierBackups(store_, observer_, spec, world, &request));
   return rollout::MakePlan(PlanId(NewId()), request, spec, world, history);
 }
 

@@ -14,6 +14,7 @@
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/rollback/choice.h"
 #include "controller/rollout/rollback/deleted_backups.h"
+#include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_basis.h"
@@ -182,6 +183,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   if (id.empty() && wanted.tier > 1)
     return FailedPrecondition(rollout::NoBackupOfUpgradeByHand("these nodes"));
   rollout::PlanRequest& request = choice.request;
+  if (!wanted.target_notes.empty()) request.target_notes = wanted.target_notes;
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(wanted.waivers, &request));
   request.unattended = wanted.unattended;
   request.discard_writes = wanted.discard_writes;
@@ -220,6 +222,13 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   DROVER_ASSIGN_OR_RETURN(
       rollout::Plan plan,
       rollout::MakeUndoPlan(PlanId(NewId()), request, undone, spec, world, history, newest));
+  if (const std::string why = rollout::WhyLinksAreUnusable(plan);
+      !why.empty() && wanted.tier == 0 && !plan.snapshot.empty()) {
+    rollout::PlanRequest from_snapshot = wanted;
+    from_snapshot.tier = 3;
+    from_snapshot.target_notes = {"it needs the snapshot, because " + why};
+    return PlanRollback(from_snapshot, by);
+  }
   plan.created_by = by;
   if (plan.undo->CopiesWrites() && copier_ != nullptr)
     plan.checks.push_back(rollout::CheckCopy(plan, copier_->Preview(plan, world), world,

@@ -365,6 +365,21 @@ void LiveCoordinator::OnAgentLost(const std::string& host, const std::string& re
 
 // Not through the intake: a report that has waited there would be outdated, and another one
 // follows.
+void LiveCoordinator::OnBackupsRemoved(const std::string& host,
+                                       const std::vector<std::string>& texts) {
+  loop_.Post([this, host, texts] {
+    if (dismissals_ == nullptr) return;
+    const auto recorded = dismissals_->ListKeys(store::AttentionSet::kClosed);
+    for (const std::string& one : texts) {
+      const std::string text =
+          std::string("the agent of ").append(host).append(" has ").append(one);
+      if (recorded.ok() && recorded->contains(text)) continue;
+      history_.Add({"host.backup_removed", "", host, text, {}});
+      dismissals_->ChangeKeys(store::AttentionSet::kClosed, {text}, {}).IgnoreError();
+    }
+  });
+}
+
 void LiveCoordinator::OnFaultReported(const std::string& host) {
   loop_.Post([this, host] {
     for (const RolloutId& id : RolloutsOn(host)) {

@@ -101,6 +101,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
 
   void OnAgentConnected(const std::string& host) override;
   void OnFaultReported(const std::string& host) override;
+  void OnBackupsRemoved(const std::string& host, const std::vector<std::string>& texts) override;
   void OnAgentLost(const std::string& host, const std::string& reason) override;
   void OnOperationEvent(const std::string& host, const fleet::OperationEvent& event) override;
   // From here on no rollout takes a step and no action begins; what is under way may still end.

@@ -300,9 +300,12 @@ struct LiveEffects::Performer {
     CallForNames([](opensearch::ClusterApi& api) { return api.ClearArchivedSettings(); });
   }
   void operator()(const rollout::RestoreMetadata& order) {
-    CallForNames([order, plan = job.plan](opensearch::ClusterApi& api) {
+    CallForNames([order, plan = job.plan](
+                     opensearch::ClusterApi& api) -> StatusOr<std::vector<std::string>> {
       if (const auto& backup = plan->request.restored)
         return opensearch::AdaptRestoredRepositories(api, backup->is_copy);
+      if (plan->undo->IsLinked())
+        DROVER_RETURN_IF_ERROR(api.StartUnmarkedIndexes(plan->undo->expected.marks));
       const std::vector<std::string>& present = plan->undo->present_indexes;
       if (plan->undo->tier != 3) return opensearch::RestoreMetadata(api, order, "", "", present);
       return opensearch::RestoreMetadata(api, order, plan->repository.name, plan->snapshot,

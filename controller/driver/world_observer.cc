@@ -300,6 +300,7 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
     world->contents.repositories = rollout::WritableRepositories(api.ListRepositories());
   }
   if (options.operations) api.AddOperations(&world->cluster);
+  if (options.routing) world->contents.routing = api.ReadRouting();
   if (!options.way_back.snapshot.empty()) ObserveWayBack(options.way_back, api, world);
   if (options.images && !options.returning.empty() && world->way_back &&
       rollout::IsWhole(*world->way_back)) {

@@ -43,6 +43,9 @@ class AgentListener {
   virtual void OnAgentLost(const std::string& host, const std::string& reason) = 0;
   // The host has reported a container with a fault.
   virtual void OnFaultReported(const std::string& /*host*/) {}
+  // With a sentence for each. A restarted controller hears of the same ones again.
+  virtual void OnBackupsRemoved(const std::string& /*host*/,
+                                const std::vector<std::string>& /*texts*/) {}
   // The listener calls Agents::Acknowledge once the event is durable.
   virtual void OnOperationEvent(const std::string& host, const OperationEvent& event) = 0;
   // An agent has obeyed another controller: this one must not act any more, from this call on. It

@@ -250,8 +250,8 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   view.compose.assign(service.compose().begin(), service.compose().end());
   view.unset_variables.assign(service.unset_variables().begin(), service.unset_variables().end());
   if (const pb::BackupEstimate& backup = service.backup(); service.has_backup()) {
-    view.backup = {backup.copied_bytes(), backup.directory(), backup.device(), backup.free_bytes(),
-                   backup.on_data_disk()};
+    view.backup = {backup.copied_bytes(), backup.directory(),    backup.device(),
+                   backup.free_bytes(),   backup.on_data_disk(), backup.links()};
   }
   if (service.has_restore_obstacle()) view.restore_obstacle = service.restore_obstacle();
   view.return_backup = service.return_backup();
@@ -423,6 +423,7 @@ void ApplyReport(const pb::HostReport& report, Time now, rollout::HostView* view
   }
   view->hooks = ToViews(report.hooks());
   view->actions = ToViews(report.actions());
+  view->removed_backups.assign(report.removed_backups().begin(), report.removed_backups().end());
   view->kept_rehearsal.reset();
   if (const auto& kept = report.kept_rehearsal(); report.has_kept_rehearsal()) {
     view->kept_rehearsal = {kept.rehearsal_id(), kept.project(), kept.service(),

@@ -1,6 +1,7 @@
 #include "controller/fleet/convert_volumes.h"
 
 #include "controller/model/node_files.h"
+#include "controller/model/watermark.h"
 
 namespace drover::fleet {
 
@@ -14,6 +15,10 @@ void Fill(const rollout::CopyVolume& verb, agent::v1::Verb* out) {
     out->mutable_copy_volume()->add_write_once(files);
   out->mutable_copy_volume()->add_omitted(rollout::kSnapshotCache);
   out->mutable_copy_volume()->set_checksum_marker(std::string(rollout::kLuceneFooter));
+  if (verb.watermark.empty()) return;
+  const rollout::Watermark limit = rollout::ParseWatermark(verb.watermark);
+  out->mutable_copy_volume()->set_max_used_percent(limit.used_percent);
+  out->mutable_copy_volume()->set_min_free_bytes(static_cast<uint64_t>(limit.free_bytes));
 }
 
 void Fill(const rollout::ReleaseBackup& verb, agent::v1::Verb* out) {
@@ -26,6 +31,7 @@ void Fill(const rollout::RestoreVolume& verb, agent::v1::Verb* out) {
   out->mutable_restore_volume()->set_path(verb.path);
   out->mutable_restore_volume()->set_name(verb.name);
   out->mutable_restore_volume()->set_aside(verb.aside);
+  for (const std::string& shard : verb.shards) out->mutable_restore_volume()->add_shards(shard);
 }
 
 void Fill(const rollout::SetAsideVolume& verb, agent::v1::Verb* out) {

@@ -79,15 +79,16 @@ struct UpService {
   bool operator==(const UpService&) const = default;
 };
 // In the order of drover.agent.v1.CopyPurpose. The numbers are stored.
-enum class CopyPurpose { kBackup, kReturn, kContainer };
+enum class CopyPurpose { kBackup, kReturn, kContainer, kLive };
 // A cold copy of what a stopped service keeps at `path`; a whole one of that name stays as it is.
 struct CopyVolume {
   std::string service, path, name;
   bool or_configured = false;  // without a container, copy what Compose would mount
   CopyPurpose purpose = CopyPurpose::kBackup;
+  std::string watermark = {};  // of kLive: the agent removes it before its disk reaches that
   bool operator==(const CopyVolume&) const = default;
 };
-// Removes a backup of the other two purposes.
+// Removes a backup of another purpose than kBackup.
 struct ReleaseBackup {
   std::string service, name;
   bool operator==(const ReleaseBackup&) const = default;
@@ -96,6 +97,7 @@ struct ReleaseBackup {
 // aside as `aside`, unless it was already.
 struct RestoreVolume {
   std::string service, path, name, aside;
+  std::vector<std::string> shards = {};  // see drover.agent.v1.RestoreVolume
   bool operator==(const RestoreVolume&) const = default;
 };
 // Leaves an empty folder at `path`; what was there is kept as `name`. Done once it stays as it is.
@@ -356,6 +358,7 @@ struct BackupEstimate {
   std::string directory = {};
   uint64_t device = 0, free_bytes = 0;
   bool on_data_disk = false;
+  bool links = false;
 };
 
 struct ServiceView {
@@ -436,12 +439,12 @@ struct HostView {
   std::optional<Time> booted_at = std::nullopt;  // by the controller's clock
   std::map<std::string, HookView> hooks = {}, actions = {};
   std::optional<KeptRehearsal> kept_rehearsal = std::nullopt;
-  std::set<std::string> addresses = {};  // IPv4
+  std::vector<std::string> removed_backups = {};  // see drover.agent.v1.HostReport
+  std::set<std::string> addresses = {};           // IPv4
   Time awaited_until{};  // it has not connected since the controller's start, and has time for that
 
   const ProjectView* Project(const std::string& project) const;
 };
 
 }  // namespace drover::rollout
-
 #endif  // DROVER_CONTROLLER_MODEL_OPERATION_H_

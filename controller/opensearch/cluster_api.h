@@ -163,6 +163,11 @@ class ClusterApi {
 
   // For an inventory. With `count` it refreshes the open indexes and counts their documents.
   virtual rollout::ClusterContents ReadContents(bool /*count*/) { return {}; }
+  // These two are described in routing.h.
+  virtual StatusOr<rollout::Routing> ReadRouting() {
+    return Unimplemented("this client cannot read the routing");
+  }
+  virtual Status StartUnmarkedIndexes(const rollout::WriteMarks& /*marks*/) { return OkStatus(); }
   virtual Status CloseIndex(const std::string& index) {
     return Unimplemented("index " + index + " cannot be closed through this client");
   }

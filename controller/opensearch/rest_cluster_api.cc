@@ -23,6 +23,7 @@
 #include "controller/opensearch/plugin_objects.h"
 #include "controller/opensearch/rejections.h"
 #include "controller/opensearch/retry_shards.h"
+#include "controller/opensearch/routing.h"
 #include "controller/opensearch/security_check.h"
 #include "controller/opensearch/settings_calls.h"
 #include "controller/opensearch/snapshots/data_streams.h"
@@ -141,6 +142,11 @@ class RestClusterApi final : public ClusterApi {
 
   rollout::ClusterContents ReadContents(bool count) override {
     return opensearch::ReadContents(client_, count);
+  }
+  StatusOr<rollout::Routing> ReadRouting() override { return opensearch::ReadRouting(client_); }
+  Status StartUnmarkedIndexes(const rollout::WriteMarks& marks) override {
+    DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::NodeView> nodes, Nodes());
+    return opensearch::StartUnmarkedIndexes(client_, marks, nodes);
   }
   Status CloseIndex(const std::string& index) override {
     return Ask({.method = "POST",

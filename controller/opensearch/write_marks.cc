@@ -10,7 +10,8 @@ std::string HistoryOf(const nlohmann::json& copy) {
   return Text(At(copy, {"commit", "user_data", "history_uuid"}));
 }
 
-// Null if the statistics lack it.
+}  // namespace
+
 const nlohmann::json& PrimaryOf(const nlohmann::json& stats, const ShardOfIndex& shard) {
   const std::string number = std::to_string(shard.second);
   for (const auto& copy : At(stats, {"indices", shard.first.c_str(), "shards", number.c_str()})) {
@@ -18,8 +19,6 @@ const nlohmann::json& PrimaryOf(const nlohmann::json& stats, const ShardOfIndex&
   }
   return At(stats, {""});
 }
-
-}  // namespace
 
 StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint checkpoint,
                                              std::set<ShardOfIndex>* started) {

@@ -3,6 +3,7 @@
 #define DROVER_CONTROLLER_OPENSEARCH_WRITE_MARKS_H_
 
 #include <cstdint>
+#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 #include <utility>
@@ -24,6 +25,9 @@ StatusOr<rollout::WriteMarks> ReadWriteMarks(RestClient& client, Checkpoint chec
 
 // ShardMark::history of one primary.
 StatusOr<std::string> ReadHistory(RestClient& client, const ShardOfIndex& shard);
+
+// In an answer of _stats?level=shards; null if that lacks it.
+const nlohmann::json& PrimaryOf(const nlohmann::json& stats, const ShardOfIndex& shard);
 
 }  // namespace drover::opensearch
 

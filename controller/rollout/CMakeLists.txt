@@ -171,6 +171,7 @@ drover_room(drover_rollout
     rollback/lost_writes.cc
     rollback/upgrade_history.cc
     rolling/skipping.cc
+    backups/linking.cc
     backups/volume_backups.cc
     backups/return_backup.cc
     returning/return_rules.cc

@@ -42,6 +42,8 @@ struct ObserveWorld {  // → Observed
   bool with_way_back = false;
   // Read World::contents, and what the hosts last reported.
   bool with_inventory = false;
+  // Read ClusterContents::routing. An inventory with it counts no documents.
+  bool with_routing = false;
 
   // What a stop gate reads: the cluster state, and the last reports of the nodes' containers.
   static ObserveWorld ForGate() { return {.with_hosts = false, .with_repository = false}; }

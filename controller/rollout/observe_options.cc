@@ -54,7 +54,9 @@ ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout) {
   options.data_versions =
       plan.ChangesVersion() && !plan.undo && !plan.request.repair && (is_mixed || is_retried);
   options.identity = IdentityOf(rollout);
-  options.inventory = options.count = observe.with_inventory;
+  options.inventory = observe.with_inventory;
+  options.count = observe.with_inventory && !observe.with_routing;
+  options.routing = observe.with_routing;
   if (plan.undo && observe.with_hosts) options.returning = plan.members;
   if (plan.undo) options.backup = CopiesOf(plan);
   // The plan of its revert needs the list of the retained data.

@@ -46,6 +46,7 @@ struct ObserveOptions {
   bool data_versions = false;  // with `hosts`: ServiceView::node
   // Nodes that will not be recreated again, so `preflight` leaves them out.
   std::vector<MemberSpec> finished = {};
+  bool routing = false;  // ClusterContents::routing
 
   bool ComparesNode(const std::string& host, const std::string& project,
                     const std::string& service) const;

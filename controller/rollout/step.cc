@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/words.h"
+#include "controller/rollout/backups/linking.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/inspect_nodes.h"
@@ -178,7 +179,9 @@ struct Dispatch {
       const auto* up = std::get_if<UpService>(&start->order.verb);
       if (up != nullptr && up->former.empty()) e.member(o->member).closed = up->closed;
     }
-    if (IsPartOfReturn(e.member(o->member), start->order.verb)) {
+    if (IsLiveBackup(start->order.verb)) {
+      OnLiveBackupEnded(e, o->member, event.end);
+    } else if (IsPartOfReturn(e.member(o->member), start->order.verb)) {
       OnReturnOperationEnded(e, o->member, start->order.verb, event.end);
     } else if (std::holds_alternative<TrialStart>(start->order.verb)) {
       OnTrialEnded(e, o->member, event.end);

@@ -17,6 +17,7 @@ class Generator {
     sequence_.seed = seed;
     sequence_.nodes = random_.Chance(30) ? 1 : 3;
     sequence_.has_repository = random_.Chance(sequence_.nodes == 1 ? 40 : 90);
+    sequence_.links = sequence_.seed % 3 != 0;
     sequence_.watch_seconds = random_.Chance(30) ? 40 : 0;
   }
 

@@ -25,6 +25,7 @@ constexpr Millis kLongestCommand = 1h;
 Site& AddShop(Fleet& fleet, const Sequence& sequence) {
   Site& site =
       fleet.sites.emplace_back("shop", sequence.nodes, sequence.has_repository, sequence.seed);
+  site.links = sequence.links;
   rollout::Rules& rules = site.spec.rules;
   rules.join_timeout = rules.recover_stall = rules.snapshot_stall = 60s;
   rules.min_healthy_time = std::chrono::seconds(sequence.watch_seconds);

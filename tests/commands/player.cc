@@ -172,6 +172,10 @@ class Player {
     } else if (line == "delete snapshots") {
       for (const rollout::SnapshotView& one : site_.cluster.Snapshots())
         site_.cluster.DeleteSnapshot(one.repository, one.name, /*with_repository=*/false);
+    } else if (line == "delete volume backups") {
+      for (const std::string& name : site_.hosts.front().Leftovers()) {
+        if (name.ends_with("-live")) site_.hosts.front().RemoveLeftover(name);
+      }
     } else if (line == "omit marks") {
       site_.has_marks = false;
     } else if (line == "damage retained data") {

@@ -11,6 +11,7 @@ bool ReadOption(const std::string& option, Sequence* sequence) {
   const auto& [name, value] = parts;
   if (name == "nodes") return absl::SimpleAtoi(value, &sequence->nodes) && sequence->nodes % 2 == 1;
   if (name == "repository") return absl::SimpleAtob(value, &sequence->has_repository);
+  if (name == "links") return absl::SimpleAtob(value, &sequence->links);
   if (name == "watch") return absl::SimpleAtoi(value, &sequence->watch_seconds);
   if (name == "goal") {
     sequence->goal = value;
@@ -38,7 +39,8 @@ StatusOr<Sequence> ParseSequence(const std::string& text) {
       for (const std::string& option : SplitWords(line.substr(line.find(' ')))) {
         if (!ReadOption(option, &sequence))
           return InvalidArgument(
-              "`" + option + "`: expected nodes, repository, watch, goal or seed, as in README.md");
+              "`" + option +
+              "`: expected nodes, repository, links, watch, goal or seed, as in README.md");
       }
     } else {
       sequence.steps.push_back({line});
@@ -51,6 +53,7 @@ StatusOr<Sequence> ParseSequence(const std::string& text) {
 std::string WriteSequence(const Sequence& sequence) {
   std::string text = "cluster nodes=" + std::to_string(sequence.nodes) +
                      " repository=" + (sequence.has_repository ? "yes" : "no") +
+                     (sequence.links ? "" : " links=no") +
                      " watch=" + std::to_string(sequence.watch_seconds) + " goal=" + sequence.goal +
                      " seed=" + std::to_string(sequence.seed) + "\n";
   for (const Step& step : sequence.steps) {

@@ -18,6 +18,7 @@ struct Step {
 struct Sequence {
   int nodes = 3;
   bool has_repository = true;
+  bool links = true;
   int watch_seconds = 0;        // rules.min_healthy_time
   uint64_t seed = 1;            // of the durations in the world
   std::string goal = "advice";  // of the owner after the last step

@@ -58,6 +58,7 @@ class Site {
   bool can_return = true;
   std::set<std::string> older_agents;  // their hosts
   bool is_repository_readable = true;
+  bool links = true;      // its hosts can back up running nodes
   bool has_marks = true;  // no rollback can keep a write without them
   bool is_retained_damaged = false, is_copy_stalled = false;
   std::string busy_index;  // a client writes to it at each step of a rollback

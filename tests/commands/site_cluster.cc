@@ -148,6 +148,10 @@ class SiteCluster final : public opensearch::ClusterApi {
     return inspection;
   }
 
+  StatusOr<rollout::Routing> ReadRouting() override {
+    const auto lock = VirtualTime::Get().Lock();
+    return cluster_.Routing();
+  }
   rollout::ClusterContents ReadContents(bool count) override {
     const auto lock = VirtualTime::Get().Lock();
     rollout::ClusterContents contents{.metadata = {}, .repositories_error = ""};

@@ -64,7 +64,8 @@ rollout::ProjectView Inspect(const Fleet& fleet, const Site& site, SimHost& host
   rollout::ProjectView project = ReportOf(site, host);
   rollout::ServiceView& service = project.services.front();
   if (!question.backed_up_services.empty())
-    service.backup = rollout::BackupEstimate{0, "/copies", 1, FreeBytes(site, host), true};
+    service.backup =
+        rollout::BackupEstimate{0, "/copies", 1, FreeBytes(site, host), true, site.links};
   if (!question.restores.empty()) service.restore_obstacle = "";
   if (!question.diagnosed_services.empty())
     service.node = std::make_shared<rollout::NodeFacts>(host.Facts());

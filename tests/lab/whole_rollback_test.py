@@ -65,7 +65,7 @@ class WholeCase(ClosedCase):
                         hosts.docker(host, "kill", container)
         return repeating(kill, every=0.3)
 
-    def reject_a_definition(self, nodes: int) -> str:
+    def reject_a_definition(self, nodes: int, *options: str) -> str:
         """Returns the command that the ending offers."""
         self.start_cluster(nodes)
         self.append("rebuilt", 5)
@@ -74,7 +74,7 @@ class WholeCase(ClosedCase):
         self.call("PUT", "/rebuilt", {"mappings": NEWER_MAPPINGS})
         self.append("rebuilt", 7)
         with self.client.running():
-            command = self.roll_back()
+            command = self.roll_back(*options)
             ending = self.finish(command, FAILED)
         self.assertRegex(ending, r"cannot be kept: rebuilt: .*\(7 documents\)")
         self.assert_reverted(ending)
@@ -118,7 +118,7 @@ class RejectedTest(WholeCase):
 
 class LongFailureTest(WholeCase):
     def test_a_rejected_definition_on_three_hosts(self) -> None:
-        self.assertIn("--tier 3", self.reject_a_definition(3))
+        self.assertIn("--tier 3", self.reject_a_definition(3, "--tier", "3"))
 
     def test_kills_on_one_node(self) -> None:
         self.kill_the_temporary_nodes_and_the_controller(1)

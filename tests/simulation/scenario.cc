@@ -162,6 +162,7 @@ void ChooseCopiesAndElections(uint64_t seed, Scenario* scenario) {
 void ChooseUnhealthyNodes(uint64_t seed, Scenario* scenario) {
   Random random(seed * 0xd1342543de82ef95ULL + 47);
   scenario->watches = random.Chance(25);
+  scenario->links = scenario->seed % 4 != 0;
   if (scenario->faults.empty() || !random.Chance(15)) return;
   constexpr int kFirst = static_cast<int>(FaultKind::kNodeHangs);
   const auto kind = static_cast<FaultKind>(kFirst + random.Below(kFaultKinds - kFirst));

@@ -139,6 +139,7 @@ struct Scenario {
   bool creates_indexes = false;  // see SimCluster
   bool clients = false;          // they change indexes and start work (run_clients.cc)
   bool watches = false;          // rules.min_healthy_time is set
+  bool links = false;            // the hosts can back up running nodes
   bool hooks = false;            // kSimHooks
   // Clients write, and during pauses the owner starts and stops containers by hand (run_owner.cc).
   bool owner = false;

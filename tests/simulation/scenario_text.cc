@@ -48,6 +48,7 @@ std::vector<Field> FieldsOf(Scenario& s) {
           {"creates_indexes", &s.creates_indexes},
           {"clients", &s.clients},
           {"watches", &s.watches},
+          {"links", &s.links},
           {"hooks", &s.hooks},
           {"owner", &s.owner},
           {"adds_node", &s.adds_node},

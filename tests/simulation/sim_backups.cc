@@ -62,6 +62,17 @@ rollout::OperationEnd SimHost::Copy(const rollout::CopyVolume& copy) {
   return end;
 }
 
+rollout::OperationEnd SimHost::Link(const rollout::CopyVolume& copy) {
+  if (disk_full_)
+    return VolumeFailure(rollout::OperationErrorCode::kDiskFull, "no room for a copy");
+  Data data = CurrentData();
+  data.volume = cluster_.LinkVolume(index_);
+  copies_.try_emplace(copy.name, data);
+  rollout::OperationEnd end;
+  end.copy = "/copies/" + copy.name;
+  return end;
+}
+
 // A backup stays, and retained data is moved back.
 rollout::OperationEnd SimHost::Restore(const rollout::RestoreVolume& restore) {
   if (running_) return VolumeInUse();
@@ -78,7 +89,9 @@ rollout::OperationEnd SimHost::Restore(const rollout::RestoreVolume& restore) {
   }
   if (!is_done) {
     SetAside(restore.aside);
-    UseData(source.at(restore.name));
+    Data data = source.at(restore.name);
+    if (&source == &copies_) data.volume = SimCluster::WithShards(data.volume, restore.shards);
+    UseData(data);
     if (retained_.erase(restore.name) > 0) moved_back_.insert(restore.name);
   }
   end.copy = "/copies/" + restore.name;

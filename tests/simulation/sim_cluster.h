@@ -89,6 +89,10 @@ class SimCluster {
     std::shared_ptr<const State> state = nullptr;  // as the node left it; null: it is empty
     [[nodiscard]] std::set<std::string> Indexes() const;
   };
+  // The volume of a node that runs, and what is left of that with only these shards.
+  Volume LinkVolume(int i);
+  static Volume WithShards(Volume volume, const std::vector<std::string>& shards);
+  rollout::Routing Routing() const;
   // These three are for a node that is down.
   const Volume& VolumeOf(int i) const { return volumes_[static_cast<size_t>(i)]; }
   void ReplaceVolume(int i, Volume volume);
@@ -209,8 +213,9 @@ class SimCluster {
     bool phantom = false;  // of an index that is red by a fault
     bool from_snapshot = false;
     bool of_client = false;
-    bool is_new = false;  // no copy has started yet
-    bool failed = false;  // see FailPrimaries
+    bool is_new = false;      // no copy has started yet
+    bool failed = false;      // see FailPrimaries
+    bool is_omitted = false;  // from the restore of this volume
     std::string history = "first";
     std::string uuid, created_version = "2.17.1";  // of its index
     Time created_at{};
@@ -227,6 +232,7 @@ class SimCluster {
     std::map<std::string, rollout::RepositorySpec> repositories;
     std::set<std::string> exclusions;
     std::vector<std::string> voter_ids;  // Node::votes_as
+    bool is_linked = false;
   };
   struct Waiter {
     rollout::HealthCondition condition;

@@ -173,6 +173,7 @@ struct SimHost::Verbs {
     return end;
   }
   OperationEnd operator()(const rollout::CopyVolume& copy) {
+    if (copy.purpose == rollout::CopyPurpose::kLive) return h.Link(copy);
     return copy.purpose == rollout::CopyPurpose::kBackup ? h.Copy(copy) : h.Save(copy);
   }
   OperationEnd operator()(const rollout::RestoreVolume& restore) { return h.Restore(restore); }

@@ -108,6 +108,7 @@ class SimHost {
   std::map<std::string, FaultyBuild> faulty_builds;
   // Counts the owner's edits of the Compose file that are not about the image.
   int file_revision = 0;
+  bool links = false;  // it can back up its running node
   int container_revision() const { return container_revision_; }
 
   // The tool that owns the files makes them name this image; the companion's get that version.
@@ -199,6 +200,7 @@ class SimHost {
   void SetAside(const std::string& name);
   void UseData(const Data& data);
   rollout::OperationEnd Copy(const rollout::CopyVolume& copy);
+  rollout::OperationEnd Link(const rollout::CopyVolume& copy);
   rollout::OperationEnd Restore(const rollout::RestoreVolume& restore);
   rollout::OperationEnd Empty(const rollout::SetAsideVolume& aside);
   // sim_safeguards.cc

@@ -110,7 +110,7 @@ rollout::NodeFacts SimHost::Facts() const {
 rollout::ProjectView SimHost::Project() const {
   rollout::ServiceView service;
   service.comparison.emplace();
-  service.backup = {.free_bytes = uint64_t{1} << 40};
+  service.backup = {.free_bytes = uint64_t{1} << 40, .links = links};
   service.name = service_;
   service.image = file_image_;
   service.container = Container();

@@ -50,6 +50,7 @@ rollout::OperationEnd SimHost::Save(const rollout::CopyVolume& copy) {
 
 void SimHost::Release(const std::string& backup) {
   if (backup == return_backup_) has_return_backup_ = false;
+  if (backup.ends_with("-live")) copies_.erase(backup);
 }
 
 // Clients are taken to write whenever the old version serves.

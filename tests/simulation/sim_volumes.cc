@@ -25,6 +25,41 @@ std::shared_ptr<const SimCluster::State> SimCluster::SaveState() {
   return std::make_shared<const State>(std::move(state));
 }
 
+SimCluster::Volume SimCluster::LinkVolume(int i) {
+  if (!nodes_[static_cast<size_t>(i)].joined) return VolumeOf(i);
+  State state = *SaveState();
+  state.is_linked = true;
+  return {IdOf(i), std::make_shared<const State>(std::move(state))};
+}
+
+SimCluster::Volume SimCluster::WithShards(Volume volume, const std::vector<std::string>& shards) {
+  if (volume.state == nullptr || !volume.state->is_linked) return volume;
+  State state = *volume.state;
+  for (Shard& shard : state.shards) {
+    if (!std::ranges::contains(shards, shard.uuid + "/" + std::to_string(shard.number)))
+      shard.is_omitted = true;
+  }
+
+  volume.state = std::make_shared<const State>(std::move(state));
+  return volume;
+}
+
+rollout::Routing SimCluster::Routing() const {
+  rollout::Routing routing;
+  for (const Shard& shard : shards_) {
+    rollout::IndexRouting& index = routing[shard.uuid];
+    rollout::ShardRouting& seen = index.shards.emplace_back();
+    seen.operations = shard.documents.size();
+    for (const Copy& copy : shard.copies) {
+      if (copy.state != rollout::ShardState::kStarted || copy.search) continue;
+      index.checksum +=
+          IdOf(copy.node) + (copy.primary ? "p" : "r") + std::to_string(copy.recovery);
+      (copy.primary ? seen.primary : seen.replicas.emplace_back()) = IdOf(copy.node);
+    }
+  }
+  return routing;
+}
+
 void SimCluster::LoadState(const State& state) {
   uuid_ = state.uuid;
   newest_index_ = state.newest_index;
@@ -76,14 +111,25 @@ void SimCluster::Discover() {
     node.replaced = true;
   }
   if (winner->first.empty()) archived.clear();
-  LoadState(winner->first.empty() ? fresh : *newest.at(winner->first));
+  State state = winner->first.empty() ? fresh : *newest.at(winner->first);
+  // The nodes were linked at different moments, and a shard has what its primary had.
+  for (Shard& shard : state.shards) {
+    shard.is_omitted = false;
+    const auto primary = std::ranges::find(shard.copies, true, &Copy::primary);
+    if (!state.is_linked || primary == shard.copies.end() || primary->node < 0) continue;
+    const auto& own = VolumeOf(primary->node).state;
+    for (const Shard& one : own == nullptr ? std::vector<Shard>() : own->shards) {
+      if (one.uuid == shard.uuid && one.number == shard.number) shard.documents = one.documents;
+    }
+  }
+  LoadState(state);
 }
 
 bool SimCluster::HasOnDisk(int i, const Shard& shard) const {
   const auto& saved = VolumeOf(i).state;
   return saved != nullptr && std::ranges::any_of(saved->shards, [&](const Shard& one) {
            return one.uuid == shard.uuid && one.number == shard.number && one.in_sync.contains(i) &&
-                  one.documents == shard.documents;
+                  !one.is_omitted && one.documents == shard.documents;
          });
 }
 

@@ -130,6 +130,10 @@ rollout::World SimReach::Fetch(const rollout::ObserveOptions& options, const std
     for (rollout::IndexView& index : world.cluster.indices) index.docs.reset();
   }
   if (options.operations) around_.cluster.AddOperations(&world.cluster);
+  if (options.routing) {
+    world.contents.marks = around_.cluster.Marks();
+    world.contents.routing = around_.cluster.Routing();
+  }
   if (!options.way_back.snapshot.empty())
     world.way_back = around_.cluster.Snapshot(options.way_back.snapshot);
   return world;

@@ -99,6 +99,7 @@ std::string NextRolloutId() {
 
 void Simulation::AddHost(int i) {
   hosts_.push_back(std::make_unique<SimHost>(schedule_, random_, cluster_, promises_, i, file_));
+  hosts_.back()->links = scenario_.links;
   agents_.push_back(std::make_unique<SimAgent>(
       schedule_, random_, *hosts_.back(),
       [this, i](const OperationId& id, const rollout::OperationEnd& end) {

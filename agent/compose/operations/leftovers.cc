@@ -3,11 +3,14 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <format>
 
 #include "agent/compose/operations/image_holder.h"
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/retained_data.h"
 #include "agent/compose/project/outcome.h"
+#include "common/base/files.h"
+#include "common/base/log.h"
 #include "common/rpc/proto_time.h"
 
 namespace drover::agent {
@@ -15,6 +18,10 @@ namespace {
 
 // More than one host ever has; a message has room for them.
 constexpr int kMaxListed = 5000;
+constexpr auto kBetweenLooksAtDisks = std::chrono::seconds(3);
+// In the state directory: a file with a sentence for each backup that FreeDisks has removed.
+constexpr char kRemovedBackups[] = "/removed-backups/";
+constexpr auto kReportsRemovalFor = std::chrono::days(30);
 
 // Lucene does not reuse a file's name, so this also holds for reflinks, which have no link count.
 uint64_t StillSharedBytes(const ColdCopies::Copy& copy) {
@@ -90,6 +97,47 @@ v1::Leftovers RetainedData::ListLeftovers() const {
     if (all.leftovers_size() < kMaxListed) *all.add_leftovers() = std::move(image);
   }
   return all;
+}
+
+bool RetainedData::FreeDisks() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_look_at_disks_) return false;
+  next_look_at_disks_ = now + kBetweenLooksAtDisks;
+  bool has_removed = false;
+  for (const ColdCopies::Listed& one : copies_.List()) {
+    if (!one.copy.limit || CheckWatermark(one.copy.data(), *one.copy.limit, 0, "low").code() !=
+                               StatusCode::kResourceExhausted)
+      continue;
+    const std::unique_lock lock(leftovers_mutex_, std::try_to_lock);
+    if (!lock || !copies_.Remove(one.place).ok()) continue;
+    const auto& [project, service, name] = one.place;
+    const std::string text = std::format(
+        "removed the volume backup {} of {}/{}, because its disk was near the low watermark; a "
+        "rollback restores the snapshot instead",
+        name, project, service);
+    LogWarning("compose", text);
+    std::error_code ignored;
+    std::filesystem::create_directory(parts_.state_dir + kRemovedBackups, ignored);
+    WriteFileAtomically(
+        std::format("{}{}{}.{}.{}", parts_.state_dir, kRemovedBackups, project, service, name),
+        text, 0600)
+        .IgnoreError();
+    has_removed = true;
+  }
+  return has_removed;
+}
+
+void RetainedData::AddRemovedBackups(v1::HostReport* report) const {
+  std::error_code ignored;
+  for (const auto& file :
+       std::filesystem::directory_iterator(parts_.state_dir + kRemovedBackups, ignored)) {
+    if (std::filesystem::file_time_type::clock::now() - kReportsRemovalFor >
+        file.last_write_time(ignored)) {
+      std::filesystem::remove(file, ignored);
+    } else if (const auto text = ReadFile(file.path()); text.ok() && !text->empty()) {
+      report->add_removed_backups(ValidUtf8(*text));
+    }
+  }
 }
 
 // Only what was listed is removed: no name of the query becomes a path.

@@ -2,6 +2,7 @@
 #ifndef DROVER_AGENT_COMPOSE_OPERATIONS_RETAINED_DATA_H_
 #define DROVER_AGENT_COMPOSE_OPERATIONS_RETAINED_DATA_H_
 
+#include <chrono>
 #include <shared_mutex>
 #include <string>
 #include <utility>
@@ -31,6 +32,11 @@ class RetainedData {
   v1::Leftovers ListLeftovers() const;
   StatusOr<v1::RemovedLeftover> RemoveLeftover(const v1::RemoveLeftover& query);
 
+  // Removes the live backups whose disks are near their limits. True if it has removed one. Call it
+  // often, from one thread.
+  bool FreeDisks();
+  void AddRemovedBackups(v1::HostReport* report) const;
+
   // Hold this while writing backups or volumes. RemoveLeftover fails meanwhile.
   [[nodiscard]] std::shared_lock<std::shared_mutex> BlockRemoval() {
     return std::shared_lock(leftovers_mutex_);
@@ -45,6 +51,7 @@ class RetainedData {
   KeptVolumes kept_volumes_{parts_.state_dir + "/kept", parts_.clock, parts_.locate};
   PulledImages pulled_images_{parts_.engine, parts_.clock, parts_.state_dir + "/pulled-images"};
   std::shared_mutex leftovers_mutex_;
+  std::chrono::steady_clock::time_point next_look_at_disks_;
 };
 
 }  // namespace drover::agent

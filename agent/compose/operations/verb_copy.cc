@@ -52,6 +52,11 @@ StatusOr<std::string> VolumeOperations::FolderToCopy(const Job& job, const Prepa
   const v1::CopyVolume& verb = job.order.verb().copy_volume();
   const std::string& project = job.order.project();
   if (verb.purpose() == v1::COPY_PURPOSE_CONTAINER) return "";
+  if (verb.purpose() == v1::COPY_PURPOSE_LIVE) {
+    DROVER_ASSIGN_OR_RETURN(const ContainerDetail node,
+                            parts_.catalog->FindContainer(project, verb.service()));
+    return FolderAt(parts_.engine, node, verb.path(), /*to_change=*/true);
+  }
   if (!verb.or_configured() && prepared.scan.ContainerOf(project, verb.service()) == nullptr)
     DROVER_RETURN_IF_ERROR(parts_.catalog->FindContainer(project, verb.service()).status());
   return parts_.folders->StoppedFolder(project, verb.service(), verb.path(), /*to_change=*/false);
@@ -67,6 +72,13 @@ StatusOr<v1::OperationEnd> VolumeOperations::Copy(const Job& job, const Prepared
   options.omitted.assign(verb.omitted().begin(), verb.omitted().end());
   const WriteOnceFiles write_once{{verb.write_once().begin(), verb.write_once().end()},
                                   verb.checksum_marker()};
+  if (verb.purpose() == v1::COPY_PURPOSE_LIVE) {
+    std::optional<DiskLimit> limit;
+    if (verb.max_used_percent() > 0) limit = {verb.max_used_percent(), verb.min_free_bytes()};
+    DROVER_ASSIGN_OR_RETURN(const auto live,
+                            copies.MakeLive(place, source, options, write_once, limit));
+    return Told(live);
+  }
   const StatusOr<ColdCopies::Copy> copy =
       verb.purpose() == v1::COPY_PURPOSE_UNSPECIFIED
           ? copies.Make(place, source, options, write_once)
@@ -106,7 +118,7 @@ StatusOr<v1::OperationEnd> VolumeOperations::Release(const Job& job) {
 // At the agent's start, when nothing is being copied: what is half there was cut off.
 StatusOr<v1::OperationEnd> VolumeOperations::ExamineCopy(const v1::StartOperation& order) const {
   const StatusOr<ColdCopies::Copy> copy = parts_.retained->copies().FindOrClear(PlaceOf(order));
-  if (copy.ok() && IsFile(copy->path + "/container.json")) return Told(*copy);
+  if (copy.ok() && (copy->live || IsFile(copy->path + "/container.json"))) return Told(*copy);
   if (!copy.ok() && copy.status().code() != StatusCode::kNotFound) return copy.status();
   v1::OperationEnd end;
   end.set_state(v1::OPERATION_STATE_INTERRUPTED);

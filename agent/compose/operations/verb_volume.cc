@@ -102,11 +102,12 @@ StatusOr<v1::OperationEnd> VolumeOperations::RestoreVolume(const Job& job) {
       const std::string folder,
       parts_.folders->StoppedFolder(place.project, place.service, verb.path(), /*to_change=*/true));
   const auto lock = parts_.retained->BlockRemoval();
-  DROVER_ASSIGN_OR_RETURN(
-      const KeptVolumes::Kept kept,
-      parts_.retained->kept_volumes().Restore(
-          place, folder, verb.name(), parts_.retained->copies(), CopyOptionsOf(job),
-          parts_.folders->StillStoppedAt(folder, place, verb.path())));
+  CopyOptions options = CopyOptionsOf(job);
+  options.shards.assign(verb.shards().begin(), verb.shards().end());
+  DROVER_ASSIGN_OR_RETURN(const KeptVolumes::Kept kept,
+                          parts_.retained->kept_volumes().Restore(
+                              place, folder, verb.name(), parts_.retained->copies(), options,
+                              parts_.folders->StillStoppedAt(folder, place, verb.path())));
   return Told(job.order.verb(), kept,
               parts_.retained->copies().PathOf({place.project, place.service, verb.name()}));
 }

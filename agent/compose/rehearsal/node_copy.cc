@@ -1,7 +1,6 @@
 #include "agent/compose/rehearsal/node_copy.h"
 
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -20,8 +19,6 @@
 namespace drover::agent {
 namespace {
 
-// Of a data directory, only this is copied. It can also hold heap dumps and repositories.
-constexpr char kNodesDirectory[] = "nodes";
 // In kKeptFolder, if files can be linked only within their volume. A record names that volume.
 constexpr char kCopyInVolume[] = ".rehearsal";
 constexpr char kVolumeRecord[] = "volume-";
@@ -46,23 +43,9 @@ bool IsOnSameDisk(const std::string& one, const std::string& other) {
          first.st_dev == second.st_dev;
 }
 
-// The margin is what a merge can write between two checks.
-Status CheckWatermark(const std::string& source, const v1::RehearsalCopy& order, uint64_t added) {
-  constexpr double kMiB = 1 << 20;
-  struct statvfs disk {};
-  if (::statvfs(source.c_str(), &disk) != 0) return FileFailure(source, "inspected");
-  const auto total = static_cast<double>(disk.f_blocks * disk.f_frsize);
-  const auto free = static_cast<double>(disk.f_bavail * disk.f_frsize);
-  const double needed = std::max(total * (100 - order.max_used_percent()) / 100,
-                                 static_cast<double>(order.min_free_bytes())) +
-                        std::min(total / 50, 1024 * kMiB) + static_cast<double>(added);
-  if (free >= needed) return OkStatus();
-  return MakeStatus(StatusCode::kResourceExhausted,
-                    "the disk of " + source + " has " +
-                        std::to_string(static_cast<int64_t>(free / kMiB)) +
-                        " MiB free, and the copy must leave the live node " +
-                        std::to_string(static_cast<int64_t>(needed / kMiB)) +
-                        " MiB, clear of its high disk watermark; free disk space there");
+Status CheckHighWatermark(const std::string& source, const v1::RehearsalCopy& order,
+                          uint64_t added) {
+  return CheckWatermark(source, {order.max_used_percent(), order.min_free_bytes()}, added, "high");
 }
 
 }  // namespace
@@ -70,7 +53,7 @@ Status CheckWatermark(const std::string& source, const v1::RehearsalCopy& order,
 Status NodeCopy::CheckDisks() const {
   for (const Part& part : parts_) {
     DROVER_RETURN_IF_ERROR(IsOnSameDisk(part.source, part.copy)
-                               ? CheckWatermark(part.source, order_, 0)
+                               ? CheckHighWatermark(part.source, order_, 0)
                                : CheckRoom(part.copy, 0, "The temporary node"));
   }
   return OkStatus();
@@ -80,18 +63,13 @@ Status NodeCopy::CopyPart(const std::string& path, const std::string& volume,
                           const std::string& source, const StopRequest& stop,
                           uint64_t* full_copy_bytes) {
   const WriteOnceFiles write_once{{order_.write_once().begin(), order_.write_once().end()}};
-  DROVER_ASSIGN_OR_RETURN(const Descriptor top, OpenFolder(source));
-  // The copy of a symbolic link could lead to the live data.
-  DROVER_RETURN_IF_ERROR(
-      OpenFolderIn(top, kNodesDirectory, source + "/" + kNodesDirectory).status());
   CopyOptions options;
-  DROVER_ASSIGN_OR_RETURN(options.omitted, NamesIn(top, source));
-  std::erase(options.omitted, kNodesDirectory);
+  DROVER_ASSIGN_OR_RETURN(options.omitted, NamesBesideNodes(source));
   options.omitted.insert(options.omitted.end(), order_.omitted().begin(), order_.omitted().end());
   DROVER_ASSIGN_OR_RETURN(const BackupCost cost,
                           MeasureBackup(source, directory_, write_once, options.omitted));
   DROVER_RETURN_IF_ERROR(IsOnSameDisk(source, cost.directory)
-                             ? CheckWatermark(source, order_, cost.copied_bytes)
+                             ? CheckHighWatermark(source, order_, cost.copied_bytes)
                              : CheckRoom(cost.directory, cost.copied_bytes, "The copy"));
   if (!cost.links && !order_.full_copy()) {
     *full_copy_bytes = cost.total_bytes;
@@ -145,8 +123,7 @@ StatusOr<std::string> NodeCopy::Start(const std::string& name, const v1::StartRe
       mount.writable = mount.writable || LiesUnder(mount.destination, path);
   }
   for (const Part& part : parts_) {
-    isolation.mounts.push_back(
-        {"bind", "", part.copy + "/" + kNodesDirectory, part.path + "/" + kNodesDirectory});
+    isolation.mounts.push_back({"bind", "", part.copy + "/nodes", part.path + "/nodes"});
   }
   isolation.environment = {start.environment().begin(), start.environment().end()};
   if (const std::string& home = start.copy().bootstrap_home(); !home.empty() && !parts_.empty()) {

@@ -212,6 +212,11 @@ StatusOr<v1::OperationEnd> Trials::Run(const Job& job, const Prepared& prepared)
         const ColdCopies::Copy backup,
         parts_.retained->copies().Find({job.order.project(), verb.service(), verb.backup()}));
     DROVER_ASSIGN_OR_RETURN(data.owner, ColdCopies::TopOf(backup));
+    // Now, because search is down during the restore.
+    const auto go_on = [&job] {
+      return job.stop.canceled ? Aborted("The trial start was canceled") : OkStatus();
+    };
+    if (backup.live) DROVER_RETURN_IF_ERROR(ColdCopies::Verify(backup, {.go_on = go_on}));
   }
   std::unique_lock turn(turn_, std::defer_lock);
   while (!turn.try_lock_for(kTrialPoll)) {

@@ -79,6 +79,7 @@ rollout::PlanRequest PlanRequestOf(const pb::CheckClusterRequest& request, const
   wanted.waivers = WaiversOf(request, caller.name);
   wanted.accept_downtime = request.accept_downtime();
   if (request.strategy() == pb::STRATEGY_FULL) wanted.strategy = rollout::Strategy::kFull;
+  wanted.without_repository = request.without_repository();
   if (!request.own_backup().empty() || !request.own_backup_reason().empty()) {
     wanted.own_backup = {request.own_backup(), request.own_backup_reason(), caller.name};
   }

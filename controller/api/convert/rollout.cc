@@ -361,6 +361,8 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
     out->set_backup(rollout::DescribeBackup(plan));
   }
   if (plan.request.own_backup) out->set_own_backup(plan.request.own_backup->name);
+  if (plan.links) out->set_volume_backups(true);
+  if (!plan.no_links.empty()) out->set_no_volume_backups(plan.no_links);
   out->set_startable(plan.Startable());
   if (plan.request.takeover) out->set_ends(plan.request.takeover->rollout);
   HopsToProto(plan, out);

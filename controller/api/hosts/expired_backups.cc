@@ -8,9 +8,9 @@
 #include "controller/api/convert/convert.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/jobs/leftovers.h"
+#include "controller/model/watermark.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/health/cluster_health.h"
-#include "controller/rollout/planning/health/watermark.h"
 #include "controller/rollout/rollback/backup_retention.h"
 
 namespace drover::api {

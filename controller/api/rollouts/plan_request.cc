@@ -32,6 +32,7 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
   }
   if (request.strategy() == pb::STRATEGY_FULL) plan.strategy = rollout::Strategy::kFull;
   plan.any_strategy = request.strategy() == pb::STRATEGY_UNSPECIFIED;
+  plan.without_repository = request.without_repository();
   plan.leave_failed = request.leave_failed();
   plan.backup_only = request.backup_only();
   plan.unattended = request.unattended();
@@ -104,6 +105,7 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
   for (const std::string& version : asked.via) request->add_via(version);
   request->set_accept_no_return(asked.accept_no_return);
   request->set_wait_for_window(asked.wait_for_window);
+  if (asked.without_repository) request->set_without_repository(true);
   request->set_leave_failed(asked.leave_failed);
   request->set_backup_only(asked.backup_only);
   request->set_unattended(asked.unattended);

@@ -190,6 +190,7 @@ class Gateway final : public Agents,
   // Takes over a new stream; ends it where the caller is not an enrolled host.
   SessionPtr Connect(grpc::CallbackServerContext* context);
   void OnHello(const SessionPtr& session, const agent::v1::Hello& hello);
+  void TakeReport(const agent::v1::HostReport& report, Time now, rollout::HostView* view);
   void OnReport(const SessionPtr& session, const agent::v1::HostReport& report);
   void OnOperation(const SessionPtr& session, const agent::v1::OperationEvent& event);
   void StoreLastSeen(const HostId& host, Time now);

@@ -181,7 +181,7 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
       // the first message, and no order is refused after it.
       session->Write(welcome);
       ApplyHello(hello, &view);
-      if (hello.has_report()) ApplyReport(hello.report(), now, &view);
+      if (hello.has_report()) TakeReport(hello.report(), now, &view);
     });
     if (!old.ok()) {
       EndSession(session, old.status());
@@ -208,11 +208,20 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
   session->Read();
 }
 
+void Gateway::TakeReport(const agent::v1::HostReport& report, Time now, rollout::HostView* view) {
+  const std::vector<std::string> known = view->removed_backups;
+  ApplyReport(report, now, view);
+  if (view->removed_backups == known) return;
+  callbacks_.Post([this, host = view->name, texts = view->removed_backups] {
+    if (listener_ != nullptr) listener_->OnBackupsRemoved(host, texts);
+  });
+}
+
 void Gateway::OnReport(const SessionPtr& session, const agent::v1::HostReport& report) {
   const Time now = clock_.Now();
   std::string faulty_host;
   hosts_.Update(*session, [&](rollout::HostView& view) {
-    ApplyReport(report, now, &view);
+    TakeReport(report, now, &view);
     if (rollout::HasFaultyContainer(view, now)) faulty_host = view.name;
   });
   if (!faulty_host.empty()) {

@@ -10,7 +10,7 @@
 #include "common/base/status.h"
 #include "controller/model/observation.h"
 #include "controller/model/operation.h"
-#include "controller/rollout/planning/health/watermark.h"
+#include "controller/model/watermark.h"
 
 namespace drover::rollout {
 

@@ -20,10 +20,11 @@ BackupSet VolumeBackups::Current(std::span<const MemberState> nodes) const {
 }
 
 UsableBackups VolumeBackups::ForRollback(std::span<const MemberState> nodes) const {
+  if (links_.stage == LinkedBackups::Stage::kTaken) return {links_.set, true, true};
   const std::optional<BackupSet>& restored = offline_backups_.restored;
   const bool is_complete = std::ranges::all_of(nodes, &NodeBackup::taken, &MemberState::backup);
   if (!restored || is_complete || std::ranges::none_of(nodes, &MemberState::NewImageRan))
-    return {Current(nodes), outdated()};
+    return {Current(nodes), outdated(), links_.stage == LinkedBackups::Stage::kChosen};
   UsableBackups usable{*restored, true};
   usable.paths.resize(nodes.size());
   return usable;
@@ -57,6 +58,7 @@ void VolumeBackups::ChosenForRollback(std::span<MemberState> nodes) {
   offline_backups_.copies_taken_at = usable.taken_at;
   offline_backups_.copies_outdated = usable.outdated;
   offline_backups_.restored.reset();
+  if (usable.linked) links_ = {.stage = LinkedBackups::Stage::kChosen};
 }
 
 void VolumeBackups::CountedBeforeStop(std::optional<OperationCounts> counts) {

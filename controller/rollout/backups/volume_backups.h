@@ -56,6 +56,21 @@ struct BackupSet {
 
 struct UsableBackups : BackupSet {
   bool outdated = false;  // a node may have served since, without the rollout having started it
+  bool linked = false;    // the nodes were running
+};
+
+// The backups that a rolling upgrade takes of its running nodes (linking.h).
+struct LinkedBackups {
+  // The numbers are stored. In kChosen, ChosenForRollback has given them to the nodes.
+  enum class Stage : uint8_t { kNone, kLinking, kTaken, kSkipped, kChosen };
+
+  Stage stage = Stage::kNone;
+  BackupSet set = {};
+  std::map<std::string, std::string> routing =
+      {};  // in kLinking: index UUID → IndexRouting::checksum
+  int attempts = 0;
+  std::string error = {};  // of the last one
+  Time ended_at{};
 };
 
 // The part of VolumeBackups that has a stored message of its own.
@@ -80,6 +95,8 @@ class VolumeBackups {
   const std::optional<uint64_t>& operations_lost() const {
     return offline_backups_.operations_lost;
   }
+  LinkedBackups& links() { return links_; }
+  const LinkedBackups& links() const { return links_; }
   // If the owner has started the new version after a return, these are the backups of that return.
   UsableBackups ForRollback(std::span<const MemberState> nodes) const;
 
@@ -107,6 +124,7 @@ class VolumeBackups {
   std::string copies_;
   std::optional<OperationCounts> operations_;
   OfflineBackupState offline_backups_;
+  LinkedBackups links_;
 };
 
 }  // namespace drover::rollout

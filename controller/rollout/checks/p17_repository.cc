@@ -90,6 +90,18 @@ Finding RunP17(const CheckInput& in) {
   }
   if (in.request.backup_only) return Pass("no snapshot is taken");
   if (in.request.own_backup) return JudgeOwnBackup(in);
+  if (const std::string why = WhyNoLinks(in); !why.empty() && !restart &&
+                                              in.request.strategy == Strategy::kRolling &&
+                                              ChooseBackup(in) == Backup::kColdCopies) {
+    // The coordinator has looked for those.
+    if (RunsSeveralVersions(in.world.cluster))
+      return Pass("it relies on the volume backups of the upgrade that it finishes");
+    return Block(
+        "there is no snapshot repository, and the volumes of the running nodes cannot be backed "
+        "up: " +
+            why,
+        "set one up: drover snapshot setup " + in.spec.name + OtherBackups(in));
+  }
   if (const std::string why = WhyRepositoryIsSkipped(in); !why.empty()) {
     return Warn("repository " + in.spec.snapshot.repository + " is not used: " + why,
                 "the volume backup is enough to roll back" + OtherRepositories(in));
@@ -113,9 +125,7 @@ Finding RunP17(const CheckInput& in) {
                 (comes ? "; this restart applies the change" : ""));
   }
   if (in.spec.snapshot.repository.empty() && !in.request.adopt) {
-    const std::vector<NodeView>& nodes = in.world.cluster.nodes;
-    const auto differs = [&nodes](const NodeView& one) { return one.version != nodes[0].version; };
-    if (std::ranges::any_of(nodes, differs)) {
+    if (RunsSeveralVersions(in.world.cluster)) {
       return Block(state.finding.evidence,
                    "decide on a backup, since only a rolling upgrade can finish one that has "
                    "begun: drover snapshot setup " +
@@ -125,7 +135,10 @@ Finding RunP17(const CheckInput& in) {
         state.finding.evidence,
         "an upgrade needs a backup. Choose one:\n"
         "1. A short stop of the whole cluster, with a backup of every volume: add --strategy full\n"
-        "2. A rolling upgrade, once all hosts share storage such as NFS or S3: drover snapshot "
+        "2. A rolling upgrade, with a backup of every volume on its own disk: add --strategy "
+        "rolling\n"
+        "3. A rolling upgrade with a snapshot, once all hosts share storage such as NFS or S3: "
+        "drover snapshot "
         "setup " +
             in.spec.name +
             "\n"
@@ -144,7 +157,7 @@ Check P17() {
               "GET _snapshot/NAME, POST _snapshot/NAME/_verify, GET _snapshot/_status; path.repo "
               "and mounts in each container and its Compose file",
           .not_waivable =
-              "an upgrade needs a backup: a snapshot, volume backups (--strategy full) or "
+              "an upgrade needs a backup: a snapshot, volume backups (--strategy) or "
               "an external backup (--own-backup)",
           .repeat = Repeat::kEachStop,
           .run = &RunP17};

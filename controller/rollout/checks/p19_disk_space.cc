@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "controller/model/watermark.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/write_blocks.h"
-#include "controller/rollout/planning/health/watermark.h"
 
 namespace drover::rollout {
 namespace {

@@ -291,14 +291,17 @@ std::string StandsBetween(const Rollout& rollout) {
 void NoteOperationsBeforeStop(Engine& e, const World& world) {
   if (!e.plan().StopsAll() || e.plan().undo || !e.r().backups.name().empty() || MixesVersions(e))
     return;
-  if (!world.cluster_error.empty() || !WrittenSince({}, world.cluster))
-    return e.r().backups.CountedBeforeStop(std::nullopt);
+  e.r().backups.CountedBeforeStop(CountOperations(world));
+}
+
+std::optional<OperationCounts> CountOperations(const World& world) {
+  if (!world.cluster_error.empty() || !WrittenSince({}, world.cluster)) return std::nullopt;
   OperationCounts operations;
   for (const IndexView& index : world.cluster.indices) {
     if (CountsAsWritten(index)) operations[OperationsKey(index)] = *index.operations;
   }
   AddComparedObjects(world.cluster, &operations);
-  e.r().backups.CountedBeforeStop(std::move(operations));
+  return operations;
 }
 
 // The operations at the stop are the current ones minus those since the restart. A restart resets a

@@ -14,6 +14,9 @@ std::string StandsBetween(const Rollout& rollout);
 void NoteOperationsBeforeStop(Engine& e, const World& world);
 void NoteOperations(Engine& e, const World& world);
 
+// No value unless the cluster has given those of every index.
+std::optional<OperationCounts> CountOperations(const World& world);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_FULL_RESTART_FULL_STOP_H_

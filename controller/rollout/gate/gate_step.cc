@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/words.h"
+#include "controller/rollout/backups/linking.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/booting_node.h"
 #include "controller/rollout/health/retrying.h"
@@ -48,6 +49,9 @@ GateGroups GroupBy(const Engine& e, const std::vector<int>& batch, const World& 
 // start the container. Such a node may be starting, and serve when its stop arrives, so its hooks
 // run too.
 void PassDown(Engine& e, const std::vector<int>& group) {
+  if (LacksItsOnlyBackup(e))
+    return Pause(e, NamesOf(e, group) +
+                        " is down, and the volume backups need every node: start it, then resume");
   const auto ours = [&e](int i) {
     const MemberState& m = e.member(i);
     // Compose would leave it running, without the owner's fix of a mounted file.

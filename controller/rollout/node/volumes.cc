@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/node/container_requests.h"
@@ -52,9 +53,10 @@ void OrderVolume(Engine& e, int i) {
   }
   e.member(i).node.VolumeChangeOrdered();
   if (planned.volume == VolumeChange::kRestore) {
-    e.Order(i, "restore",
-            RestoreVolume{planned.service, planned.data_path, CopiesOf(e.plan()), aside},
-            kCopyLimit);
+    RestoreVolume restore{planned.service, planned.data_path, CopiesOf(e.plan()), aside};
+    if (const auto& linked = e.plan().undo->expected.linked_shards; linked.contains(planned.name))
+      restore.shards = SplitList(linked.at(planned.name), " ");
+    e.Order(i, "restore", std::move(restore), kCopyLimit);
   } else {
     e.Order(i, "set-aside", SetAsideVolume{planned.service, planned.data_path, aside}, kCopyLimit);
   }
@@ -135,6 +137,10 @@ void OnVolumeChanged(Engine& e, int i, const OperationEnd& end) {
 void OnCopied(Engine& e, int i, const OperationEnd& end) {
   e.member(i).backup.Taken(end.copy,
                            e.plan().StopsAll() ? std::optional(end.started_at) : std::nullopt);
+  SayCopied(e, i, end);
+}
+
+void SayCopied(Engine& e, int i, const OperationEnd& end) {
   e.Say("member.copied",
         e.planned(i).name + ": volume backup, " + SizeOf(end.bytes) +
             (end.shared_bytes > 0 ? " (" + SizeOf(end.shared_bytes) + " linked)" : "") + ", in " +

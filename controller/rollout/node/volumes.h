@@ -23,6 +23,7 @@ void OnMemberObserved(Engine& e, int i, const World& world);
 void GiveUpCopies(Engine& e, int i);
 void OnVolumeChanged(Engine& e, int i, const OperationEnd& end);
 void OnCopied(Engine& e, int i, const OperationEnd& end);
+void SayCopied(Engine& e, int i, const OperationEnd& end);
 // Before the first member of a full stop starts: whether the member has run since its copy.
 void LookSinceCopy(Engine& e, int i);
 void OnSeenSinceCopy(Engine& e, int i, const ContainerSeen& seen);

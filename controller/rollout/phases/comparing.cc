@@ -114,7 +114,7 @@ void RenewInventory(Engine& e, const World& world) {
   }
   // A rollback needs only the last count of what it replaces. A red cluster gives none.
   if (e.plan().undo && inventory.documents.empty() && !before.documents.empty()) return;
-  if (!e.plan().undo && !e.plan().snapshot.empty()) {
+  if (!e.plan().undo && (!e.plan().snapshot.empty() || e.plan().links)) {
     before.sections_at_stop = std::move(inventory.sections);
     before.marks_at_stop = std::move(inventory.marks);
     inventory = std::move(before);
@@ -358,7 +358,7 @@ bool RestoresMetadata(Engine& e) {
     order.settings_versions = SettingsVersionsToPass(e.r());
   // The action also reloads the security configuration, and attaches or removes ISM policies.
   const bool does_more = e.plan().spec.HasCredentials() || e.plan().undo->tier == 3 ||
-                         !e.plan().undo->present_indexes.empty();
+                         !e.plan().undo->present_indexes.empty() || e.plan().undo->IsLinked();
   if (order == RestoreMetadata() && !does_more) return false;
   e.Do(kOwnSlot, "metadata", std::move(order));
   return true;

@@ -11,6 +11,7 @@
 #include "controller/model/local_host.h"
 #include "controller/model/node_files.h"
 #include "controller/model/restart_command.h"
+#include "controller/rollout/backups/linking.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/drain/draining.h"
@@ -98,6 +99,7 @@ void ReportRepository(Engine& e, const World& world) {
 
 // Those that the plan promised.
 std::string DescribeMissingBackups(const Engine& e) {
+  if (e.plan().links) return DescribeMissingLinks(e);
   if (!e.plan().StopsAll() || e.plan().undo || e.plan().request.repair || !NewImageRan(e.r()))
     return "";
   std::vector<int> nodes = NodesWithoutBackup(e.r());
@@ -109,8 +111,9 @@ std::string DescribeMissingBackups(const Engine& e) {
 
 void AddBackupsInVolumes(Engine& e) {
   std::vector<std::string> names;
+  const UsableBackups backups = e.r().backups.ForRollback(e.r().members);
   for (int i = 0; i < e.members(); ++i) {
-    if (e.member(i).backup.path().find(kRetainedDirectory) != std::string::npos)
+    if (backups.paths[static_cast<size_t>(i)].contains(kRetainedDirectory))
       names.push_back(e.planned(i).name);
   }
   if (names.empty()) return;

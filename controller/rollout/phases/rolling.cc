@@ -2,6 +2,7 @@
 // (opensearch.md M1 steps 5–9, 15–18).
 #include <algorithm>
 
+#include "controller/rollout/backups/linking.h"
 #include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
@@ -214,6 +215,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     if (!e.plan().StopsAll() && !SkipsFlush(e.plan())) e.Do(kOwnSlot, "flush", Flush{1});
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
     if (e.r().rolling.flushed || SkipsFlush(e.plan())) {
+      if (AdvanceLinks(e) == Flow::kWait) return;
       AwaitGate(e, "whether " + NamesOf(e, batch) + " may still stop");
       ObserveWorld look = ObserveWorld::ForGate();
       look.with_operations = CountsOperations(e.plan());
@@ -272,6 +274,7 @@ void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& see
   const std::vector<int> batch = e.Batch();
   NoteWayBack(e, seen.world);
   if (WatchNodes(e, NodeObservation(seen.world))) return;
+  if (asked.with_routing) return OnObservedForLinks(e, seen.world);
   if (e.r().rolling.window_opens) return OnWindowObserved(e, seen.world);
   if (AllAt(e, batch, MemberStep::kPending)) {
     if (asked.with_images ? RecheckHolds(e, seen.world) : NeedsRecheckAfterAll(e, seen.world))

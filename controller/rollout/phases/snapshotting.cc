@@ -151,7 +151,9 @@ void OnSnapshotDeleted(Engine& e) {
 
 bool NeedsSnapshotToGoBack(const Rollout& rollout) {
   const Plan& plan = *rollout.plan;
-  return plan.ChangesVersion() && !plan.undo && FindWayBack(rollout, nullptr).tier == 3;
+  // The agents may remove the backups of running nodes.
+  return plan.ChangesVersion() && !plan.undo &&
+         FindWayBack(rollout, nullptr, plan.links && NewImageRan(rollout) ? 3 : 0).tier == 3;
 }
 
 void ReportSnapshot(Engine& e, const World& world) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/model/cluster_spec.h"
 #include "controller/model/observation.h"
@@ -83,8 +84,23 @@ struct Inventory {
   // If the rollout takes both a snapshot and volume backups: `sections` for the latter.
   std::map<std::string, InventorySection> sections_at_stop = {};
   WriteMarks marks = {}, marks_at_stop = {};  // like `sections` and `sections_at_stop`
+  // If the volume backups are of running nodes: each node's name → the shards that it gets back,
+  // as INDEX_UUID/NUMBER and separated by spaces.
+  std::map<std::string, std::string> linked_shards = {};
   bool operator==(const Inventory&) const = default;
 };
+
+struct ShardRouting {
+  std::string primary = {};                // a node's ID; empty unless it is started
+  std::vector<std::string> replicas = {};  // the started ones that index their own documents
+  std::optional<uint64_t> operations = std::nullopt;  // the primary's highest _seq_no plus one
+};
+
+struct IndexRouting {
+  std::string checksum = {};  // of its primary terms, and the allocation IDs of its started copies
+  std::vector<ShardRouting> shards = {};
+};
+using Routing = std::map<std::string, IndexRouting>;  // by the index's UUID
 
 // What an inventory needs of a cluster in addition to a ClusterObservation.
 struct ClusterContents {
@@ -97,6 +113,7 @@ struct ClusterContents {
   // "alias NAME" or "data stream NAME" → its write index; empty if it has none.
   InventorySection write_indexes = {};
   PluginObjects objects = {};
+  StatusOr<Routing> routing = Routing();  // only on request
 };
 
 struct World;

@@ -409,6 +409,7 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   }
   plan.fingerprint = Fingerprint(spec, world);
   AddColdCopies(world.cluster, &plan);
+  PlanLinks({request, spec, world, matches}, &plan);
   // With the Security plugin, no node answers until the data nodes provide the security index.
   plan.managers_answer = !IsSecured(spec) && ManagersAnswer(world.cluster);
   Admit(world.cluster, history, &plan);

@@ -144,7 +144,7 @@ struct OwnBackup {
 // What there is to go back to when a member stops.
 enum class Backup {
   kSnapshot,
-  kColdCopies,  // of every volume, made while every member is down
+  kColdCopies,  // volume backups of every node, and no snapshot
   kElsewhere,   // the operator's own
   kNone,        // a restart changes neither image nor data, and there is no repository
 };
@@ -226,12 +226,14 @@ struct PlanRequest {
   bool backup_only = false;  // a full-cluster restart whose purpose is its volume backups
   std::optional<BackupContents> restored = {};  // a repair that starts the data of this backup
   std::optional<Takeover> takeover = {};
-  Millis min_release_age{};     // of what a range chooses
-  bool discard_writes = false;  // of a rollback or a revert
-  std::string campaign = {};    // the ID of the one that asks
-  bool accept_loss = false;     // of a rollback
+  Millis min_release_age{};         // of what a range chooses
+  bool discard_writes = false;      // of a rollback or a revert
+  std::string campaign = {};        // the ID of the one that asks
+  bool accept_loss = false;         // of a rollback
+  bool without_repository = false;  // a rolling upgrade may rely on its volume backups alone
 
   bool Waives(const std::string& check) const;
+  bool MayRelyOnVolumes() const { return strategy == Strategy::kFull || without_repository; }
   // The same containers start again, so no edit of their files takes effect.
   bool KeepsContainers() const { return drain || backup_only; }
   // An upgrade, or a restart with another image: its `to_version` is the one that runs.
@@ -319,6 +321,9 @@ struct Plan {
   // A major upgrade pauses while a rollback from replicas works. Plans of earlier releases pause
   // before the last old node.
   bool pauses_while_free = false;
+  // A rolling upgrade backs up the volumes of the running nodes; or else why it cannot.
+  bool links = false;
+  std::string no_links = {};
 
   // What has to fit into a maintenance window.
   Millis ExpectedInWindow() const {

@@ -72,6 +72,8 @@ struct Undo {
   std::optional<FailedRollback> failed = std::nullopt;  // of an automatic revert
   bool operator==(const Undo&) const = default;
 
+  // Its volume backups are of running nodes.
+  bool IsLinked() const { return !expected.linked_shards.empty(); }
   bool KeepsWrites() const { return goal != WritesGoal::kLose; }
   bool CopiesWrites() const { return goal >= WritesGoal::kKeepMost; }
 };

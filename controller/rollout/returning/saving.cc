@@ -42,7 +42,8 @@ void OrderReturnBackup(Engine& e, int i) {
 
 bool IsReturnBackup(const Verb& verb) {
   const auto* copy = std::get_if<CopyVolume>(&verb);
-  return copy != nullptr && copy->purpose != CopyPurpose::kBackup;
+  return copy != nullptr &&
+         (copy->purpose == CopyPurpose::kReturn || copy->purpose == CopyPurpose::kContainer);
 }
 
 // The plan has promised a return, so the operator is asked once before a node goes without.

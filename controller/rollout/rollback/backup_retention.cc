@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "controller/rollout/planning/health/watermark.h"
+#include "controller/model/watermark.h"
 #include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {

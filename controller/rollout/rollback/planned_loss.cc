@@ -70,7 +70,9 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
     auto at_stop = std::exchange(undo.expected.sections_at_stop, {});
     if (undo.tier == 2 && !at_stop.empty()) ExpectSections(std::move(at_stop), &undo.expected);
     WriteMarks marks = std::exchange(undo.expected.marks_at_stop, {});
-    if (undo.tier == 2 && !undone.plan->snapshot.empty()) undo.expected.marks = std::move(marks);
+    if (undo.tier == 2 && (marks.is_read || !undone.plan->snapshot.empty()))
+      undo.expected.marks = std::move(marks);
+    if (undo.tier != 2) undo.expected.linked_shards.clear();
   } else if (const RepositoryView& known = undone.plan->repository; known.exists) {
     undo.expected.repositories = {{known.name, known.type, known.settings}};
   }

@@ -2,6 +2,7 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
@@ -71,6 +72,15 @@ Finding JudgeFilesAndSpace(const Plan& plan, const World& world) {
 CheckResult CheckFilesAndSpace(const Plan& plan, const World& world) {
   return Judge({.id = "B10", .title = "Backup files and disk space", .repeat = Repeat::kByStopGate},
                JudgeFilesAndSpace(plan, world), plan.request);
+}
+
+std::string WhyLinksAreUnusable(const Plan& plan) {
+  for (const char* id : {"B4", "B10"}) {
+    const CheckResult* check = FindCheck(plan.checks, id);
+    if (plan.undo->IsLinked() && check != nullptr && check->verdict == Verdict::kBlock)
+      return check->evidence;
+  }
+  return "";
 }
 
 RuleVerdict DataCanBeReplaced(const StopGate& gate) {

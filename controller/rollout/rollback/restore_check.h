@@ -13,6 +13,9 @@ CheckResult CheckFilesAndSpace(const Plan& plan, const World& world);
 // also needs its access to the cluster (B5).
 RuleVerdict DataCanBeReplaced(const StopGate& gate);
 
+// The evidence of a check that blocks a rollback from the backups of running nodes; or empty.
+std::string WhyLinksAreUnusable(const Plan& plan);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_RESTORE_CHECK_H_

@@ -32,10 +32,10 @@ std::string Names(const Plan& plan, const std::vector<size_t>& members) {
   return Joined(members, ", ", [&plan](size_t i) { return plan.members[i].name; });
 }
 
-std::string Stopped(const Rollout& rollout, const BackupSet& backups) {
+std::string Stopped(const Rollout& rollout, const UsableBackups& backups) {
   // The nodes may have been stopped again since, without another backup.
   if (const auto& at = backups.taken_at) {
-    return "the stop at " + FormatTime(*at);
+    return (backups.linked ? "the backup at " : "the stop at ") + FormatTime(*at);
   }
   std::optional<Time> last;
   for (const MemberState& m : rollout.members) {
@@ -126,8 +126,8 @@ bool BacksUpAllAtOnce(const Rollout& rollout) {
 
 WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
   WayBack way;
-  if (!BacksUpAllAtOnce(rollout)) {
-    way.because = "only a full-cluster restart makes volume backups of every node";
+  if (!BacksUpAllAtOnce(rollout) && !rollout.backups.ForRollback(rollout.members).linked) {
+    way.because = "the upgrade has no volume backups of all nodes";
     return way;
   }
   if (const auto& removed = rollout.membership.removed_nodes; !removed.empty()) {
@@ -311,6 +311,8 @@ WayBack FindWayBack(const Rollout& rollout, const ClusterObservation* cluster, i
     return way;
   }
   WayBack first = OfTier(rollout, cluster, BacksUpAllAtOnce(rollout) ? 2 : 1);
+  if (first.tier == kNoTier && rollout.backups.ForRollback(rollout.members).linked)
+    first = FromCopies(rollout, cluster);
   if (first.tier != kNoTier) return first;
   way = Fresh(rollout);
   // If no method is left, the reason is that of the backup which the plan provided for.
@@ -342,6 +344,9 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
                    ", and no index is newer: the upgraded nodes are rebuilt from the others, no "
                    "loss (tier 1)");
   }
+  if (plan.links)
+    ways.emplace_back(
+        "after that: the volume backups of all nodes, with the writes since (tier 2)");
   if (!plan.snapshot.empty() && plan.mixed_versions) {
     ways.push_back("after that: none, as " + WhyNoTierThree(plan));
   } else if (!plan.snapshot.empty()) {

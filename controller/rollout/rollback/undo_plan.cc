@@ -252,7 +252,7 @@ void AddSharers(const World& world, Plan* plan) {
 // and, in the copies, whatever was changed before the stop, be it by another controller.
 void AddDebts(const Rollout& undone, Undo* undo) {
   for (const VotingExclusion& exclusion : undone.cleanup.exclusions()) {
-    if (exclusion.set) undo->exclusions.push_back(exclusion.node);
+    if (exclusion.set || undo->tier == 2) undo->exclusions.push_back(exclusion.node);
   }
   for (const RecordedSetting& setting : undone.cleanup.settings()) {
     if (undo->tier == 2 || setting.changed) {

@@ -73,6 +73,7 @@ void NoteWhoIsDown(Engine& e, const World& world) {
 void OweWhatCopiesHold(Engine& e) {
   const Undo& undo = *e.plan().undo;
   for (const auto& [name, before] : undo.settings) e.r().cleanup.MayHaveChanged(name);
+  for (const std::string& node : undo.exclusions) e.r().cleanup.Excludes(node);
   e.r().cleanup.RecordPolicies(undo.policies, true);
 }
 

@@ -24,6 +24,7 @@ PlanRequest ForwardRequest(const Plan& plan, Kind kind) {
   request.accept_downtime = !plan.downtime_of.empty() || nodes == 1;
   request.accept_no_return = before.accept_no_return && kind == Kind::kUpgrade;
   request.own_backup = before.own_backup;
+  request.without_repository = plan.backup == Backup::kColdCopies && before.without_repository;
   return request;
 }
 
@@ -82,6 +83,7 @@ std::string CommandFor(const PlanRequest& request) {
              printed::Option("--image", request.image) +
              printed::Option("--members", Joined(request.members, ","));
   if (request.strategy == Strategy::kFull) command += " --strategy full";
+  if (request.without_repository) command += " --strategy rolling";
   if (request.accept_downtime) command += " --accept-downtime";
   if (request.accept_no_return) command += " --accept-no-return";
   // A command has one reason for all of these.

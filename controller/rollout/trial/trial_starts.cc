@@ -24,7 +24,8 @@ namespace {
 Millis TrialOrderLimit(const Engine& e, int i) {
   const auto neighbors =
       std::ranges::count(e.plan().members, e.planned(i).host, &PlannedMember::host);
-  return std::chrono::minutes(30) + (2 * neighbors * e.rules().join_timeout);
+  const bool reads_backup = e.plan().undo && e.plan().undo->IsLinked();
+  return std::chrono::minutes(reads_backup ? 240 : 30) + (2 * neighbors * e.rules().join_timeout);
 }
 
 // A node that is down has nothing to lose by a real start. A revert is the last way out.

@@ -16,10 +16,10 @@
 namespace drover::rollout {
 namespace {
 
-// The restore of the snapshot, or the removal of ISM policies that would delete their indexes
-// again.
+// The restore of the snapshot, the start of the indexes that the backups of running nodes lack, or
+// the removal of ISM policies that would delete their indexes again.
 bool NeedsWorkBeforeOpening(const Undo& undo) {
-  return undo.tier == 3 || !undo.present_indexes.empty();
+  return undo.tier == 3 || undo.IsLinked() || !undo.present_indexes.empty();
 }
 
 // Null if its host has not said.

@@ -70,7 +70,7 @@ DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, 
               leave_failed, unattended, resolved, target_notes, lookup, rejected_elsewhere,
               earlier_releases, companion_images, repair, min_healthy_time, companions_only,
               backup_only, restored, takeover, min_release_age, discard_writes, campaign,
-              accept_loss)
+              accept_loss, without_repository)
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes, series,
               release)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
@@ -79,7 +79,7 @@ DROVER_STORED(rollout::ShardMark, operations, term, history)
 DROVER_STORED(rollout::IndexMarks, uuid, created, shards, is_system, revision, settings_version)
 DROVER_STORED(rollout::WriteMarks, is_read, indexes)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created, sections_at_stop,
-              marks, marks_at_stop)
+              marks, marks_at_stop, linked_shards)
 DROVER_STORED(rollout::Loss, object, reason, documents, can_retry)
 DROVER_STORED(rollout::FailedRollback, reason, losses, command, down_since)
 DROVER_STORED(rollout::Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations,
@@ -108,7 +108,7 @@ DROVER_STORED(rollout::Plan, id, request, spec, from_version, members, companion
               fingerprint, adopted, downtime_of, downtime, homeless, hops, undo, managers_answer,
               slowed_by, mixed_versions, snapshot_cost, preparation, observed_shards,
               returns_to_service, stored_indexes, last_upgrade, min_healthy_time, restore_obstacles,
-              pauses_while_free)
+              pauses_while_free, links, no_links)
 DROVER_STORED(rollout::SnapshotCost, total_bytes, copy_bytes, expected, basis)
 DROVER_STORED(rollout::HomelessReplicas, index, shard, replicas)
 
@@ -143,9 +143,9 @@ DROVER_STORED(rollout::Kept, paths, image, image_id, in_file, data_was_replaced,
 DROVER_STORED(rollout::StopService, service, timeout, process, kept, by_engine)
 DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former, backup, closed,
               without_jobs, bootstrap)
-DROVER_STORED(rollout::CopyVolume, service, path, name, or_configured, purpose)
+DROVER_STORED(rollout::CopyVolume, service, path, name, or_configured, purpose, watermark)
 DROVER_STORED(rollout::ReleaseBackup, service, name)
-DROVER_STORED(rollout::RestoreVolume, service, path, name, aside)
+DROVER_STORED(rollout::RestoreVolume, service, path, name, aside, shards)
 DROVER_STORED(rollout::SetAsideVolume, service, path, name)
 DROVER_STORED(rollout::RunHook, name, part, cluster, node, service, key, serving)
 DROVER_STORED(rollout::TrialStart, service, image, data_paths, empty_data, backup, timeout, closed)
@@ -154,7 +154,7 @@ DROVER_STORED(rollout::RestoreContainer, volume, image_id, keep_data, unless)
 DROVER_STORED(rollout::AwaitAnswer, service, port, path, timeout)
 DROVER_STORED(rollout::OperationOrder, id, host, project, verb, deadline, begin_by)
 DROVER_STORED(rollout::ObserveWorld, with_hosts, with_repository, with_explanation, with_images,
-              with_operations, with_way_back, with_inventory)
+              with_operations, with_way_back, with_inventory, with_routing)
 DROVER_STORED(rollout::StartOperation, order)
 DROVER_STORED(rollout::CancelOperation, host, operation)
 DROVER_STORED(rollout::TakeSnapshot, repository, name, parent)
@@ -184,7 +184,8 @@ DROVER_STORED(rollout::RestoringState, looked, restore_since, pause_by)
 DROVER_STORED(rollout::BackupSet, name, paths, taken_at, operations)
 DROVER_STORED(rollout::OfflineBackupState, copies_taken_at, copies_outdated, operations_provisional,
               operations_lost, restored)
-DROVER_STORED(rollout::VolumeBackups, copies_, operations_, offline_backups_)
+DROVER_STORED(rollout::LinkedBackups, stage, set, routing, attempts, error, ended_at)
+DROVER_STORED(rollout::VolumeBackups, copies_, operations_, offline_backups_, links_)
 DROVER_STORED(rollout::MembershipChanges, added_nodes, removed_nodes)
 DROVER_STORED(rollout::ReturnState, obstacle, kept, edited_files, repetitions)
 DROVER_STORED(rollout::StackProblem, text, command, host, project, service, write_target)

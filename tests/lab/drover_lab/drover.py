@@ -114,18 +114,18 @@ def end_controller(patience: float) -> None:
 def start_agent(host: str) -> None:
     """Starts the host's agent unless it runs; await_connected tells when the controller has it."""
     _require_enrolled(host)
-    if _agent_pids(host):
+    if agent_pids(host):
         return
     argv = [program("drover-agent"), "--state-dir", state_folder(host), "--policy", policy_path(host), "run"]
     environment = hosts.environment(host) | {"DROVER_AGENT_BOOT_ID_FILE": str(hosts.boot_id_file(host))}
     child = spawn(hosts.as_packaged(host, agent_unit.sandboxed(state_folder(host), argv)), agent_log(host), environment)
-    wait_until(f"the agent of {host}", lambda: child.poll() is not None or _agent_pids(host), 30, every=0.01)
+    wait_until(f"the agent of {host}", lambda: child.poll() is not None or agent_pids(host), 30, every=0.01)
 
 
 def end_agent(host: str, patience: float) -> None:
     """Ends the host's agent: in order within `patience` seconds, or with 0 at once."""
     hosts.require(host)
-    processes.end(_agent_pids(host), patience)
+    processes.end(agent_pids(host), patience)
 
 
 def join(host: str) -> None:
@@ -181,7 +181,7 @@ def connected() -> set:
 
 def agent_pid(host: str) -> int:
     """The pid of the host's running agent."""
-    pids = _agent_pids(host)
+    pids = agent_pids(host)
     if not pids:
         raise LabError(f"no agent runs on {host}: `lab drover agent start {host}`")
     return pids[0]
@@ -239,7 +239,7 @@ def page_pids() -> list:
     return _find("drover-web", str(PAGE_SETTINGS))
 
 
-def _agent_pids(host: str) -> list:
+def agent_pids(host: str) -> list:
     return _find("drover-agent", str(state_folder(host)))
 
 

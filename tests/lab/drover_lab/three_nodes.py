@@ -50,11 +50,11 @@ def command(*arguments: str) -> Iterator[Command]:
 
 @contextlib.contextmanager
 def running(programs: Path, version: str, *, rules: str = "", repository: str = "opensearch", nodes: int = 3,
-            prepare: Callable[[Spec], None] | None = None) -> Iterator[Spec]:
+            layout: str = "same", prepare: Callable[[Spec], None] | None = None) -> Iterator[Spec]:
     """The cluster has Drover's default rules, except `rules`. `prepare` may change its projects before they start."""
     _remove()
     try:
-        clusters.bring_up(NAME, version, HOSTS[:nodes], 1, "256m", "plain", None, repository, prepare=prepare)
+        clusters.bring_up(NAME, version, HOSTS[:nodes], 1, "256m", "plain", None, repository, layout, prepare)
         clusters.seed(NAME, indices=1, shards=3, replicas=min(1, nodes - 1), docs=300)
         with exclusive():
             drover.up(programs, HOSTS[:nodes])

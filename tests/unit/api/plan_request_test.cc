@@ -24,7 +24,8 @@ TEST(PlanRequestTest, EveryFieldSurvivesPlanningTheFirstHop) {
          image: "opensearch:{version}-plugins" members: "os-1" accept_downtime: true follow_path: true
          via: "2.19.1" accept_no_return: true waive: "P16" waive: "P40" waive_reason: "incident"
          own_backup: "tape" own_backup_reason: "verified" wait_for_window: true leave_failed: true
-         min_healthy_time {} min_release_age {seconds: 60} unattended: true ends: "7f3c9a1e")",
+         min_healthy_time {} min_release_age {seconds: 60} unattended: true ends: "7f3c9a1e"
+         without_repository: true)",
       &request));
   std::vector<const google::protobuf::FieldDescriptor*> set;
   pb::CreatePlanRequest::GetReflection()->ListFields(request, &set);

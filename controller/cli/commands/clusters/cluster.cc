@@ -27,7 +27,7 @@ struct ClusterArgs {
   std::string file;  // to write
   std::string to;
   std::string image;
-  std::string strategy = "rolling";
+  std::string strategy;
   std::string own_backup;
   WaiveArgs waive;
   Choice choice;
@@ -95,6 +95,7 @@ Exit Check(Session& session, const ClusterArgs& args) {
   if (!args.waive.checks.empty()) request.set_waive_reason(args.waive.reason);
   request.set_accept_downtime(plan.accept_downtime);
   request.set_strategy(plan.strategy == "full" ? v1::STRATEGY_FULL : v1::STRATEGY_ROLLING);
+  if (plan.strategy == "rolling") request.set_without_repository(true);
   request.set_own_backup(args.own_backup);
   if (!args.own_backup.empty()) request.set_own_backup_reason(args.waive.reason);
   v1::CheckClusterResponse response;

@@ -40,6 +40,7 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
   if (!args.strategy.empty() || !args.accept_downtime || args.kind != v1::ROLLOUT_KIND_UPGRADE) {
     request.set_strategy(args.strategy == "full" ? v1::STRATEGY_FULL : v1::STRATEGY_ROLLING);
   }
+  if (args.strategy == "rolling") request.set_without_repository(true);
   request.set_leave_failed(args.leave_failed);
   request.set_backup_only(args.backup_only);
   request.set_unattended(args.unattended);
@@ -173,8 +174,9 @@ void AddMinHealthyTime(ArgParser* sub, PlanArgs& args) {
 
 void AddStrategy(ArgParser* sub, PlanArgs& args) {
   sub->add_option("--strategy", args.strategy,
-                  "rolling, or full: a full-cluster restart with a backup of each volume (default: "
-                  "full for one node, and in single-host mode without a repository)")
+                  "rolling, or full: a full-cluster restart (default: full for one node, and in "
+                  "single-host mode without a repository). With either, volume backups can take "
+                  "the place of a repository")
       ->OneOf({"rolling", "full"})
       ->type_name("STRATEGY");
 }

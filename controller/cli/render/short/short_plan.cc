@@ -133,11 +133,21 @@ std::string BackupInWords(const v1::Plan& plan) {
   std::vector<std::string> parts;
   if (!plan.own_backup().empty()) parts.push_back(plan.own_backup() + ", which you restore");
   if (!plan.snapshot().empty()) parts.push_back("a snapshot in repository " + plan.repository());
-  if (plan.strategy() == v1::STRATEGY_FULL) {
+  if (plan.strategy() == v1::STRATEGY_FULL || plan.volume_backups()) {
+    const auto is_elsewhere = [&plan](const v1::PlannedMember& one) {
+      return one.member().host() != plan.members(0).member().host();
+    };
     parts.push_back(std::string(plan.members_size() > 1 ? "the data volumes" : "the data volume") +
-                    ", on this host" + (parts.empty() ? "; does not survive a disk failure" : ""));
+                    (std::ranges::any_of(plan.members(), is_elsewhere) ? ", on their hosts"
+                                                                       : ", on this host") +
+                    (parts.empty() ? "; does not survive a disk failure" : ""));
   }
-  return parts.empty() ? "none; the data does not change" : Joined(parts, ", and ");
+  if (parts.empty())
+    return plan.kind() == v1::ROLLOUT_KIND_UPGRADE && plan.from_version() != plan.to_version()
+               ? plan.backup()
+               : "none; the data does not change";
+  return Joined(parts, ", and ") +
+         (plan.has_no_volume_backups() ? "; " + plan.no_volume_backups() : "");
 }
 
 std::string RestoreInWords(const v1::Plan& plan) {

@@ -93,9 +93,11 @@ std::map<std::string, Names> BackingByStream(const RetainedState& retained) {
 bool MustReplaceStream(const Names& wanted, const Names& present, const rollout::WriteMarks& backup,
                        const RetainedState& retained, const LiveState& live) {
   const auto cannot_follow = [&](const std::string& name) {
-    return live.marks.indexes.contains(name)
-               ? IsOfBackup(name, backup, live.marks) && !CanOverwrite(name, backup, retained, live)
-               : name < present.back();
+    if (!live.marks.indexes.contains(name)) return name < present.back();
+    // The stream has rolled over while its nodes were backed up.
+    if (name != present.back() && DocumentsOf(name, live) < DocumentsOf(name, retained))
+      return true;
+    return IsOfBackup(name, backup, live.marks) && !CanOverwrite(name, backup, retained, live);
   };
   return !present.empty() &&
          (present.back() > wanted.back() || std::ranges::any_of(wanted, cannot_follow));

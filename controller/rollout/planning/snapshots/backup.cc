@@ -4,6 +4,8 @@
 #include <set>
 #include <vector>
 
+#include "controller/model/local_host.h"
+#include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/planning/shard_copies.h"
 
@@ -13,7 +15,7 @@ namespace {
 std::string HostsOfCopies(const Plan& plan) {
   std::set<std::string> hosts;
   for (const PlannedMember& member : plan.members) {
-    if (!member.cold_copy.empty()) hosts.insert(member.host);
+    if (plan.links || !member.cold_copy.empty()) hosts.insert(member.host);
   }
   return Join({hosts.begin(), hosts.end()});
 }
@@ -27,16 +29,18 @@ std::string Describe(const Plan& plan) {
     return "snapshot " + drain->earlier_snapshot +
            ", from the campaign's first host of the cluster";
   }
-  const std::string copies = plan.request.strategy == Strategy::kFull
+  const std::string copies = plan.request.strategy == Strategy::kFull || plan.links
                                  ? "volume backups of every node, on " + HostsOfCopies(plan)
                                  : "";
-  const std::string with_copies = copies.empty() ? "" : "; and " + copies;
+  const std::string with_copies = !copies.empty()         ? "; and " + copies
+                                  : plan.no_links.empty() ? ""
+                                                          : "; " + plan.no_links;
   switch (plan.backup) {
     case Backup::kSnapshot:
       return "snapshot " + plan.snapshot + " of the whole cluster, in repository " +
              plan.SnapshotRepository() + with_copies;
     case Backup::kColdCopies:
-      return copies + "; " + WhyNoSnapshot(plan.checks);
+      return (copies.empty() ? "" : copies + "; ") + WhyNoSnapshot(plan.checks);
     case Backup::kElsewhere:
       return "the external backup '" + plan.request.own_backup->name + "' (named by " +
              plan.request.own_backup->by + "; reason: " + plan.request.own_backup->reason +
@@ -53,7 +57,7 @@ std::string Describe(const Plan& plan) {
 
 std::string WhyRepositoryIsSkipped(const CheckInput& in) {
   if (!in.spec.snapshot.is_optional || in.request.kind != Kind::kUpgrade ||
-      in.request.strategy != Strategy::kFull || in.request.adopt)
+      !in.request.MayRelyOnVolumes() || in.request.adopt)
     return "";
   if (const RepositoryState state = JudgeRepository(in); !state.Usable())
     return state.finding.evidence;
@@ -84,8 +88,46 @@ Backup ChooseBackup(const CheckInput& in) {
   if (restart) return Backup::kNone;
   // One that is there and does not work is mended first.
   const bool there = !in.spec.snapshot.repository.empty() && IsRegistered(in.world.repository);
-  const bool copies = in.request.strategy == Strategy::kFull && !there;
+  const bool copies = in.request.MayRelyOnVolumes() && !there;
   return copies ? Backup::kColdCopies : Backup::kSnapshot;
+}
+
+bool RunsSeveralVersions(const ClusterObservation& cluster) {
+  return std::ranges::any_of(cluster.nodes, [&cluster](const NodeView& one) {
+    return one.version != cluster.nodes[0].version;
+  });
+}
+
+std::string WhyNoLinks(const CheckInput& in) {
+  if (RunsSeveralVersions(in.world.cluster)) return "the nodes already run different versions";
+  if (const auto remote = RemoteBackedIndexes(in.world.cluster); !remote.empty())
+    return "index " + Join(remote) + " uses remote-backed storage";
+  for (const Match& match : in.matches) {
+    if (match.node == nullptr) return match.Name() + " is not in the cluster";
+    if (DataPaths(*match.node).size() > 1) return match.Name() + " has several data paths";
+    if (match.service == nullptr || !match.service->backup)
+      return "the agent cannot read the data of " + match.Name();
+    if (!match.service->backup->links)
+      return "the data of " + match.Name() + " allows no hard links";
+    if (!match.service->return_obstacle.empty())
+      return match.Name() + ": " + match.service->return_obstacle;
+  }
+  return "";
+}
+
+void PlanLinks(const CheckInput& in, Plan* plan) {
+  const bool has_own = plan->members.size() == 1 && !plan->members.front().cold_copy.empty();
+  if (!plan->ChangesVersion() || plan->StopsAll() || plan->OfService() || plan->request.adopt ||
+      has_own)
+    return;
+  std::string why = WhyNoLinks(in);
+  if (why.empty() && !plan->snapshot.empty() && IsOnLocalHost(plan->spec))
+    why = "nothing watches their disk between two commands";
+  plan->links = why.empty();
+  if (plan->links || plan->mixed_versions) return;
+  plan->no_links =
+      "no volume backups, because " + why +
+      (plan->snapshot.empty() ? "" : ", so search is down until a rollback has restored all data");
 }
 
 std::string WhyNoSnapshot(const std::vector<CheckResult>& checks) {

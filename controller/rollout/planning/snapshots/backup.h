@@ -37,6 +37,12 @@ Status CheckOwnBackup(const PlanRequest& request);
 // Their primaries load the data from remote storage, whatever a volume has.
 std::vector<std::string> RemoteBackedIndexes(const ClusterObservation& cluster);
 
+bool RunsSeveralVersions(const ClusterObservation& cluster);
+// Why a rolling upgrade cannot back up the volumes of its running nodes; empty if it can.
+std::string WhyNoLinks(const CheckInput& in);
+// Sets Plan::links or Plan::no_links.
+void PlanLinks(const CheckInput& in, Plan* plan);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_SNAPSHOTS_BACKUP_H_

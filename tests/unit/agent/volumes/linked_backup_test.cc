@@ -133,6 +133,73 @@ TEST_F(LinkedBackupTest, RefusesAFileThatWasOverwrittenEvenWithItsOldTime) {
   EXPECT_TRUE(IsFile(folder_.At(kTranslog)));
 }
 
+class LiveBackupTest : public LinkedBackupTest {
+ protected:
+  StatusOr<ColdCopies::Copy> Link(const std::optional<DiskLimit>& limit = std::nullopt) {
+    return copies_.MakeLive(backup_, folder_.At("volume"), {},
+                            {{"nodes/*/indices/*/*/index/_*"}, kMarker}, limit);
+  }
+  Status RestoreShards(const std::vector<std::string>& shards) {
+    return kept_
+        .Restore({"lab", "os1", "aside"}, folder_.At("volume"), "backup", copies_,
+                 {.shards = shards}, [] { return OkStatus(); })
+        .status();
+  }
+  Status Check() { return kept_.CheckRestore(backup_, folder_.At("volume"), copies_); }
+};
+
+TEST_F(LiveBackupTest, RestoresOnlyTheNamedShardsAndNoFileThatWasStillGrowing) {
+  const std::string growing = "volume/nodes/0/indices/a/0/index/_1.fdt";
+  folder_.Write(growing, std::string(size_t{2} << 20, 'g'));
+  folder_.Write("volume/nodes/0/indices/a/1/translog/translog-1.tlog", "of a replica");
+  folder_.Write("volume/heap.hprof", "dump");
+  ASSERT_EQ(Link().status(), OkStatus());
+  std::ofstream(folder_.At(growing), std::ios::app) << "more";
+  std::ofstream(folder_.At(kTranslog), std::ios::app) << " and new";
+  ASSERT_EQ(Check(), OkStatus());
+  ASSERT_EQ(RestoreShards({"a/0"}), OkStatus());
+  ExpectOldData();
+  for (const std::string& gone :
+       {growing, std::string("volume/nodes/0/indices/a/1"), std::string("volume/heap.hprof")})
+    EXPECT_FALSE(std::filesystem::exists(folder_.At(gone))) << gone;
+  EXPECT_EQ(StatOf(folder_.At("volume")).st_mode & 0777, 0750U);
+}
+
+TEST_F(LiveBackupTest, OutlivesTheReturnBackupOfItsNode) {
+  ASSERT_EQ(Link().status(), OkStatus());
+  ASSERT_EQ(copies_.MakeTemporary({"lab", "os1", "return"}, folder_.At("volume"), {}, {}).status(),
+            OkStatus());
+  EXPECT_EQ(copies_.Find(backup_).status(), OkStatus());
+  EXPECT_EQ(copies_.Release(backup_), OkStatus());
+  EXPECT_EQ(copies_.Find(backup_).status().code(), StatusCode::kNotFound);
+}
+
+TEST_F(LiveBackupTest, IsRefusedNearTheWatermarkAndRemembersItsLimit) {
+  EXPECT_EQ(Link(DiskLimit{100, UINT64_MAX / 2}).status().code(), StatusCode::kResourceExhausted);
+  EXPECT_THAT(copies_.List(), testing::IsEmpty());
+  ASSERT_EQ(Link(DiskLimit{100, 7}).status(), OkStatus());
+  EXPECT_EQ(copies_.Find(backup_).value().limit.value_or(DiskLimit()).min_free_bytes, 7U);
+}
+
+TEST_F(LiveBackupTest, DamageToACopiedFileShowsBeforeTheRestore) {
+  std::fstream(Link().value().data() + "/nodes/0/indices/a/0/translog/translog-1.tlog",
+               std::ios::in | std::ios::out)
+      << "bad";
+  EXPECT_EQ(Check().code(), StatusCode::kDataLoss);
+}
+
+TEST_F(LiveBackupTest, SilentDamageShowsInTheVerificationAndThenInEveryCheck) {
+  const ColdCopies::Copy copy = Link().value();
+  const std::string file = copy.data() + "/nodes/0/indices/a/0/index/_0.cfs";
+  ASSERT_EQ(ColdCopies::Verify(copy, {}), OkStatus());
+  const auto time = std::filesystem::last_write_time(file);
+  std::fstream(file, std::ios::in | std::ios::out) << "damage";
+  std::filesystem::last_write_time(file, time);
+  EXPECT_EQ(RestoreShards({"a/0"}).code(), StatusCode::kDataLoss);
+  EXPECT_EQ(ColdCopies::Verify(copy, {}).code(), StatusCode::kDataLoss);
+  EXPECT_THAT(Message(Check()), testing::HasSubstr("_0.cfs is damaged"));
+}
+
 TEST_F(LinkedBackupTest, RestoresOwnersAndLeavesThoseOfTheRetainedData) {
   if (::geteuid() != 0) GTEST_SKIP() << "needs root";
   ChownAll(1000);

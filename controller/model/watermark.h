@@ -1,6 +1,6 @@
 // OpenSearch's disk watermarks.
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_HEALTH_WATERMARK_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_HEALTH_WATERMARK_H_
+#ifndef DROVER_CONTROLLER_MODEL_WATERMARK_H_
+#define DROVER_CONTROLLER_MODEL_WATERMARK_H_
 
 #include <string>
 #include <string_view>
@@ -42,4 +42,4 @@ inline std::string FloodStageOf(const ClusterObservation& cluster) {
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_HEALTH_WATERMARK_H_
+#endif  // DROVER_CONTROLLER_MODEL_WATERMARK_H_
