@@ -36,7 +36,8 @@ drover_proto_library(drover_agent_proto GRPC PROTOS
   drover/agent/v1/path_fault.proto
   drover/agent/v1/operation.proto
   drover/agent/v1/rehearsal.proto
-  drover/agent/v1/trial.proto)
+  drover/agent/v1/trial.proto
+  drover/agent/v1/volume.proto)
 # These have `optimize_for = CODE_SIZE`, which compiles faster, except the files whose messages list thousands of hosts.
 drover_proto_library(drover_control_proto GRPC PROTOS
   drover/control/v1/access.proto
