@@ -43,10 +43,6 @@ Status RelyOnEarlierBackups(store::RolloutStore& store, WorldObserver& observer,
   return OkStatus();
 }
 
-}  // namespace
-
-namespace {
-
 Status CheckRangeApplies(const rollout::PlanRequest& request, const rollout::ClusterSpec& spec) {
   if (!IsVersionRange(request.to_version) || MayNeedLookup(request, spec)) return OkStatus();
   return InvalidArgument(

@@ -363,8 +363,6 @@ void LiveCoordinator::OnAgentLost(const std::string& host, const std::string& re
   });
 }
 
-// Not through the intake: a report that has waited there would be outdated, and another one
-// follows.
 void LiveCoordinator::OnBackupsRemoved(const std::string& host,
                                        const std::vector<std::string>& texts) {
   loop_.Post([this, host, texts] {
@@ -380,6 +378,8 @@ void LiveCoordinator::OnBackupsRemoved(const std::string& host,
   });
 }
 
+// Not through the intake: a report that has waited there would be outdated, and another one
+// follows.
 void LiveCoordinator::OnFaultReported(const std::string& host) {
   loop_.Post([this, host] {
     for (const RolloutId& id : RolloutsOn(host)) {
