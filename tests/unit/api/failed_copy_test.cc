@@ -1,4 +1,8 @@
 // The closed copy and the merge while requests fail.
+#include <absl/synchronization/notification.h>
+
+#include <array>
+
 #include "tests/unit/api/fake_rollback.h"
 
 namespace drover::jobs {
@@ -180,6 +184,47 @@ TEST(FailedCopyTest, OneNodeOfTwoSufficesOnlyIfTheOtherWasDown) {
     EXPECT_EQ(rollback.Run().size(), was_down ? 0 : 1);
     EXPECT_EQ(Contents(rollback.live->data), Contents(rollback.newer));
   }
+}
+
+TEST(CopyTimeTest, TheSearchesFollowTheDocumentsAndNotTheOperations) {
+  FakeData newer = SampleBackup();
+  FakeIndex& books = newer.indexes["books"];
+  for (int number = 0; number < 100; ++number) {
+    books.operations += 500'000;  // updates of the document that follows
+    books.Write(std::to_string(number), {{"price", number}});
+  }
+  Rollback rollback(newer);
+  int searches = 0;
+  rollback.hosts.nodes["1"]->intercept = [&searches](const WireRequest& request) {
+    if (request.path.starts_with("/books/_search")) ++searches;
+    return std::optional<WireAnswer>();
+  };
+  EXPECT_THAT(rollback.Run(), IsEmpty());
+  EXPECT_EQ(Contents(rollback.live->data), Contents(newer));
+  EXPECT_LT(searches, 15);
+}
+
+TEST(CopyTimeTest, TwoHostsAreReadAtTheSameTime) {
+  FakeData first = AfterClients(SampleBackup()), second = first;
+  first.indexes["fresh"].has_copy = second.indexes["books"].has_copy = false;
+  Rollback rollback(first);
+  rollback.AddNode("2", second);
+  // Each host's first page waits for the other's.
+  std::array<absl::Notification, 2> asked;
+  std::atomic<int> met = 0;
+  for (const size_t host : {0U, 1U}) {
+    rollback.hosts.nodes[std::to_string(host + 1)]->intercept = [&, host](const WireRequest& one) {
+      if (one.path.contains("/_search?") && one.path.contains("_shards:") &&
+          !asked.at(host).HasBeenNotified()) {
+        asked.at(host).Notify();
+        if (asked.at(1 - host).WaitForNotificationWithTimeout(absl::Seconds(20))) ++met;
+      }
+      return std::optional<WireAnswer>();
+    };
+  }
+  EXPECT_THAT(rollback.Run(), IsEmpty());
+  EXPECT_EQ(met, 2);
+  EXPECT_EQ(Contents(rollback.live->data), Contents(first));
 }
 
 // The statistics lack a shard that moves to another node meanwhile.

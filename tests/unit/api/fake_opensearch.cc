@@ -359,6 +359,13 @@ WireAnswer FakeOpenSearch::OnDocuments(const opensearch::WireRequest& request,
     }
     return Answered(answer);
   }
+  if (body.contains("from")) {
+    std::ranges::sort(hits, {}, [](const json& hit) { return hit["_seq_no"].get<uint64_t>(); });
+    json& page = answer["hits"]["hits"] = json::array();
+    if (const size_t from = body["from"]; from < hits.size())
+      page.push_back({{"sort", {hits[from]["_seq_no"]}}});
+    return Answered(answer);
+  }
   scroll_ = std::move(hits);
   total_ = scroll_.size();
   return NextPage();
