@@ -18,6 +18,7 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/snapshots/snapshot_cost.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/current_nodes.h"
@@ -283,9 +284,7 @@ void Expect(const Rollout& undone, const History& history, Plan* plan) {
   // A copy comes back as fast as it was made, and closed nodes start twice.
   if (plan->request.tier == 2 || PlansClosedStart(*plan)) plan->expected += member;
   if (plan->undo->CopiesWrites()) plan->expected += member;  // the temporary node's start
-  if (plan->request.tier == 3 && undone.snapshot.started_at && undone.snapshot.ended_at) {
-    plan->expected += 2 * (*undone.snapshot.ended_at - *undone.snapshot.started_at);
-  }
+  if (plan->request.tier == 3) plan->expected += ExpectedRestoreTime(*undone.plan);
   plan->expected_from = history.rollouts > 0 ? "earlier rollouts of this cluster: a guess"
                                              : "no rollout of this cluster yet: a guess";
 }

@@ -20,8 +20,8 @@ namespace drover::rollout {
 namespace {
 
 constexpr size_t kMostNamedInCopy = 20;
-// A cautious figure for one node with two cores.
-constexpr uint64_t kCopiedPerSecond = 10'000;
+// For one node with two cores (scripts/bench keep_writes).
+constexpr double kCopiedDocumentsPerSecond = 30'000, kCopiedBytesPerSecond = 10e6;
 constexpr char kBetweenAttempts[] = "what clients wrote between the attempts at the rollback";
 constexpr Millis kLongCopy = std::chrono::minutes(5);
 
@@ -119,8 +119,24 @@ void PlanCopy(const World& world, bool has_outdated_backup, Plan* plan) {
 }
 
 Millis ExpectedCopyTime(const Plan& plan, const World& world) {
-  return std::chrono::seconds(OperationsToCopy(*plan.undo, world.contents.marks).value_or(0) /
-                              kCopiedPerSecond);
+  const Inventory& backup = plan.undo->expected;
+  const WriteMarks& now = world.contents.marks;
+  if (!OperationsToCopy(*plan.undo, now)) return {};
+  double seconds = 0;
+  for (const IndexView& index : world.cluster.indices) {
+    if (!now.indexes.contains(index.name)) continue;
+    const uint64_t operations = OperationsOn(index.name, now.indexes.at(index.name), backup.marks);
+    // A document is copied or deleted once, however many operations it has had.
+    const uint64_t documents = index.docs.value_or(operations);
+    const auto before = backup.documents.find(index.name);
+    const auto changed = static_cast<double>(
+        std::min(operations, documents + (before == backup.documents.end() ? 0 : before->second)));
+    const double share = std::min(1.0, changed / std::max(1.0, static_cast<double>(documents)));
+    seconds += std::max(
+        changed / kCopiedDocumentsPerSecond,
+        share * static_cast<double>(index.primary_bytes.value_or(0)) / kCopiedBytesPerSecond);
+  }
+  return std::chrono::seconds(static_cast<int64_t>(seconds));
 }
 
 std::string CommandToRepeat(const Plan& rollback) {

@@ -14,7 +14,7 @@ namespace {
 
 // What a snapshot takes that copies nothing, unless earlier ones were faster.
 constexpr Millis kSnapshotOverhead{5'000};
-// The default of max_snapshot_bytes_per_sec, which limits each node.
+// The default of max_snapshot_bytes_per_sec and of indices.recovery.max_bytes_per_sec, per node.
 constexpr double kDefaultNodeRate = 40.0 * 1024 * 1024;
 
 // A searchable snapshot reports a size, and has its data in a repository already.
@@ -64,6 +64,17 @@ std::string WhyFullCopy(const Plan& plan, const World& world) {
 }
 
 }  // namespace
+
+Millis ExpectedRestoreTime(const Plan& upgrade) {
+  const auto nodes = std::ranges::count_if(upgrade.members, [](const PlannedMember& one) {
+    NodeView node;
+    node.roles = one.roles;
+    return node.HoldsData();
+  });
+  const double rate = kDefaultNodeRate * std::max(1.0, static_cast<double>(nodes));
+  return std::chrono::seconds(static_cast<int64_t>(
+      static_cast<double>(upgrade.snapshot_cost.total_bytes.value_or(0)) / rate));
+}
 
 SnapshotCost EstimateSnapshot(const Plan& plan, const World& world, const History& history) {
   SnapshotCost cost{.total_bytes = BytesBeyond({}, world.cluster)};

@@ -10,6 +10,9 @@ namespace drover::rollout {
 // index with its size in World::snapshot_base. `plan` must have its repository set.
 SnapshotCost EstimateSnapshot(const Plan& plan, const World& world, const History& history);
 
+// Of all primaries in the snapshot of that plan, however little it has copied itself.
+Millis ExpectedRestoreTime(const Plan& upgrade);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_SNAPSHOTS_SNAPSHOT_COST_H_
