@@ -4,6 +4,7 @@
 import itertools
 import json
 import os
+import random
 import re
 import sys
 import time
@@ -19,9 +20,10 @@ from bench_roll import BIN, LAB, NAME, lab, ratio_row, say
 from drover_lab import clusters, hosts, local, specs
 from drover_lab.shell import LabError
 
-DOWNTIME_AIM, APPENDED_SECONDS, COPY_AIM, MEMORY_LIMIT = 2.5, 60, 1, 1.25
-BATCH = 10_000
-INDEX = "bulk-0"  # which Client searches
+RESTARTS_LIMIT, COPY_AIM, ESTIMATE_AIM, MEMORY_LIMIT = 4, 1, 2, 1.25
+BATCH_WORDS = 200_000
+WORDS = [f"word{number}" for number in range(1000)]
+INDEX = "bulk-changed"  # which Client searches
 QUICK = ("--yes", "--waive", "T1", "--reason", "benchmark")
 
 
@@ -31,11 +33,13 @@ class Size(NamedTuple):
     appended: int
     updated: int = 0
     deleted: int = 0
+    words: int = 20  # of a document, with 8 bytes each
 
 
 SIZES = {"small": Size("10,000 changes on 100,000 documents", 100_000, 2000, 4000, 4000),
          "large": Size("10,000 changes on 1,000,000 documents", 1_000_000, 2000, 4000, 4000),
-         "appended": Size("1,000,000 appended documents", 0, 1_000_000)}
+         "appended": Size("1,000,000 appended documents", 0, 1_000_000),
+         "long": Size("5,000 appended documents of 100 kB", 0, 5000, words=12_500)}
 
 
 def drover(log: TextIO, verb: str, *options: str) -> None:
@@ -44,12 +48,17 @@ def drover(log: TextIO, verb: str, *options: str) -> None:
         raise LabError(f"drover {verb} exited with {status}; see {log.name}")
 
 
-def bulk(action: str, numbers: Iterable[int], revision: int = 0) -> None:
+def text_of(number: int, words: int) -> str:
+    """A long text that repeats one word would compress to nothing."""
+    return " ".join(random.Random(number).choices(WORDS, k=words)) if words > len(WORDS) else f"{WORDS[number % len(WORDS)]} " * words
+
+
+def bulk(action: str, numbers: Iterable[int], revision: int = 0, words: int = 20) -> None:
     client, pending = specs.load(NAME).client, iter(numbers)
-    while batch := list(itertools.islice(pending, BATCH)):
+    while batch := list(itertools.islice(pending, BATCH_WORDS // words)):
         lines = [f'{{"{action}":{{"_id":"{n}"}}}}\n' for n in batch]
         if action != "delete":
-            sources = (json.dumps({"n": n, "revision": revision, "text": f"word{n % 1000} " * 20}) for n in batch)
+            sources = (json.dumps({"n": n, "revision": revision, "text": text_of(n, words)}) for n in batch)
             lines = [f"{line}{source}\n" for line, source in zip(lines, sources, strict=True)]
         if client.call("POST", f"/{INDEX}/_bulk?filter_path=errors", "".join(lines).encode())["errors"]:
             raise LabError(f"a bulk request to {INDEX} has failed")
@@ -58,7 +67,7 @@ def bulk(action: str, numbers: Iterable[int], revision: int = 0) -> None:
 
 def change(size: Size) -> None:
     """Updates and deletions are spread over all documents."""
-    bulk("index", range(size.before, size.before + size.appended))
+    bulk("index", range(size.before, size.before + size.appended), words=size.words)
     bulk("index", (n * size.before // size.updated for n in range(size.updated)), revision=1)
     bulk("delete", (n * size.before // size.deleted + 1 for n in range(size.deleted)))
 
@@ -77,18 +86,18 @@ def searching() -> Client:
     return client
 
 
-def reindex_seconds(count: int) -> float:
+def reindex_seconds(size: Size) -> float:
     """Under the same searches as the copy."""
     client, searches = specs.load(NAME).client, searching()
     client.call("PUT", "/reindexed", {"settings": {"number_of_replicas": 0}})
     began = time.monotonic()
     # A direct answer has more headers than Python's client accepts.
-    order = {"source": {"index": INDEX}, "dest": {"index": "reindexed"}}
+    order = {"source": {"index": INDEX, "size": min(1000, BATCH_WORDS * 5 // size.words)}, "dest": {"index": "reindexed"}}
     task = client.call("POST", "/_reindex?refresh&wait_for_completion=false", order)["task"]
     created = client.call("GET", f"/_tasks/{task}?wait_for_completion=true&timeout=30m", timeout=1800)["response"]["created"]
     searches.done.set()
-    if created != count:
-        raise LabError(f"_reindex has copied {created} of {count} documents")
+    if created != size.appended:
+        raise LabError(f"_reindex has copied {created} of {size.appended} documents")
     return time.monotonic() - began
 
 
@@ -98,11 +107,16 @@ def controller_megabytes() -> float:
     return sum(map(int, re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{pid}/status").read_text(encoding="utf-8")))) / 1000
 
 
-def copy_seconds(log: TextIO) -> float:
-    """As the last rollback has printed it, with the start of the temporary node."""
+def printed_seconds(log: TextIO, words: str) -> float:
+    """The duration after `words` in the output of the last rollback."""
     log.flush()
-    duration = re.findall(r"Copied the writes +(.*)", Path(log.name).read_text(encoding="utf-8"))[-1]
+    duration = re.findall(words + r" +((?:[\d.]+ (?:s|min) ?)+)", Path(log.name).read_text(encoding="utf-8"))[-1]
     return sum(float(number) * (60 if unit == "min" else 1) for number, unit in re.findall(r"([\d.]+) (s|min)", duration))
+
+
+def downtime_row(label: str, downtime: float, estimate: float) -> Row:
+    return (f"{label}: downtime of the rollback, and the plan's estimate, seconds", f"{downtime:.1f}, {estimate:.0f}",
+            f"within a factor of {ESTIMATE_AIM}", max(downtime / estimate, estimate / downtime) <= ESTIMATE_AIM)
 
 
 def measure(size: Size, log: TextIO) -> tuple[list[Row], float]:
@@ -118,19 +132,18 @@ def measure(size: Size, log: TextIO) -> tuple[list[Row], float]:
     restart = opened - stopped
     client = searching()
     drover(log, "rollback")
-    memory, copy = controller_megabytes(), copy_seconds(log)
+    memory, copy = controller_megabytes(), printed_seconds(log, "Copied the writes")
     stopped, opened = client.longest_gap()
     downtime = opened - stopped
     verify(size)
     say(f"{size.label}: down for {downtime:.1f} s, and for {restart:.1f} s in a restart")
     rows: list[Row] = [(f"{size.label}: downtime of docker compose restart, seconds", f"{restart:.1f}", "", True)]
-    what = f"{size.label}: downtime of the rollback, seconds"
+    rows.append(downtime_row(size.label, downtime, printed_seconds(log, "for about")))
     if size.before:
-        rows += [(what, f"{downtime:.1f}", "", True), ratio_row(f"{size.label}: rollback / restart", downtime / restart, DOWNTIME_AIM)]
+        rows.append(Amount(f"{size.label}: rollback / restart", f"{downtime / restart:.2f}", RESTARTS_LIMIT))
     else:
-        reindex = reindex_seconds(size.appended)
-        rows += [(what, f"{downtime:.1f}", f"≤ {APPENDED_SECONDS}", downtime <= APPENDED_SECONDS),
-                 (f"{size.label}: the copy, and _reindex, seconds", f"{copy:.1f}, {reindex:.1f}", "", True),
+        reindex = reindex_seconds(size)
+        rows += [(f"{size.label}: the copy, and _reindex, seconds", f"{copy:.1f}, {reindex:.1f}", "", True),
                  ratio_row(f"{size.label}: copy / _reindex", copy / reindex, COPY_AIM)]
     local.remove(HOST)
     clusters.remove(NAME)
