@@ -67,7 +67,7 @@ constexpr const char* kExamples[] = {
     "drover snapshot prune search --keep 3 --older-than 720h",
     "drover outdated --selector env=prod",
     "drover leftovers search",
-    "drover leftovers remove h1/search/opensearch drover-7f3c9a1e --kind copy",
+    "drover leftovers remove h1/search/opensearch drover-7f3c9a1e --kind volume-backup",
     "drover rehearse search --to 3.8",
     "drover events --rollout 7f3c9a1e --follow",
     "drover logs h1/search/opensearch --tail 50",

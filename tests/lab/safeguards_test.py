@@ -195,7 +195,7 @@ class LongReturnTest(SafeguardCase):
         self.expect(self.drover(*UPGRADE, "--image", faults.image("per-node", NEW)), 0)
         rolled_back = self.expect(self.drover("rollback", ".", "--yes"), 0)
         write_file(self.directory / "faults/fault-one", "jvm-option")
-        failed = self.expect(self.type_hint(rolled_back, r"rollout revert \S+", "--yes"), PAUSED)
+        failed = self.expect(self.type_hint(rolled_back, r"rollback \S+ --revert", "--yes"), PAUSED)
         self.expect(self.type_hint(failed, r"(rollout )?rollback \S+", "--yes"), 0)
         self.assert_cluster(OLD)
 

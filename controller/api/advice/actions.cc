@@ -74,7 +74,7 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
     const bool broken = cause == PauseCause::kFailure;
     const bool needs_window = !rollout.plan->spec.windows.empty() && ResumesOnlyInWindow(rollout);
     offer->Ask(
-        resume, broken ? "Tries again, after your fix." : "Continues the rollout.",
+        resume, broken ? "Tries again, after your fix." : "Continues it.",
         needs_window ? "needs an open maintenance window, or --outside-window --reason TEXT" : "");
     if (cause != PauseCause::kRule) return;
     return offer->Ask({Request::kApprove, "", ""},

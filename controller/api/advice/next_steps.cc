@@ -68,7 +68,7 @@ std::optional<Candidate> StepOn(const pb::Action& action, const Rollout& rollout
         return {{action}};
       if (!HasFailedOnNode(rollout) || rollout.plan->undo || !rollout.plan->ChangesImages() ||
           rollout.plan->request.from_files)
-        return Asking(*request, action.purpose(), "Continues the rollout.", action.cost());
+        return Asking(*request, action.purpose(), "Continues it.", action.cost());
       const std::string cost = action.purpose() == pb::ACTION_PURPOSE_RETRY && action.has_cost()
                                    ? action.cost()
                                    : kMayFailAgain;
@@ -127,8 +127,7 @@ pb::Action ActionFor(const PlanRequest& request) {
     return MakeAction(pb::ACTION_PURPOSE_UNSPECIFIED, "To start the nodes.", CommandFor(request));
   const bool goes_back = request.kind == rollout::Kind::kRollback;
   return MakeAction(goes_back ? pb::ACTION_PURPOSE_ROLL_BACK : pb::ACTION_PURPOSE_CONTINUE,
-                    goes_back ? "Rolls back the upgrade." : "Continues the rollout.",
-                    CommandFor(request));
+                    goes_back ? "Rolls back the upgrade." : "Continues it.", CommandFor(request));
 }
 
 }  // namespace

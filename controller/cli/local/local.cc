@@ -262,8 +262,11 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
                          "cluster apply " + ShellWord(ClusterFilePath(session, file->name)));
     }
     if (!path.empty()) command.ReplacePathBy(file->name);
-    if (!path.empty() && options.cluster.empty() && options.cluster_file.empty())
+    if (!path.empty() && options.cluster.empty() && options.cluster_file.empty()) {
       PrintPathForName(command.app(), "", file->name, mode);
+      mode.hints.KeepPathCommand("rollback " + ShellWord(path) + " --revert",
+                                 "rollout revert " + file->name);
+    }
     mode.starts_nodes =
         command.StartsNodes(inspection) && !IsBusy(session.connection(), file->name);
     mode.downtime_accepted |= mode.starts_nodes;

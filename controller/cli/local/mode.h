@@ -11,7 +11,7 @@ namespace drover::cli::local {
 
 struct Mode {
   LocalState state;
-  Hints hints;
+  mutable Hints hints;  // a command may add what it learns
   bool strategy_given = false;
   bool downtime_accepted = false;
   bool from_files = false;

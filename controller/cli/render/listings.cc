@@ -308,9 +308,9 @@ Lines RenderSnapshots(const google::protobuf::RepeatedPtrField<v1::Snapshot>& sn
 std::string LeftoverWord(v1::LeftoverKind kind) {
   switch (kind) {
     case v1::LEFTOVER_KIND_COLD_COPY:
-      return "copy";
+      return "volume backup";
     case v1::LEFTOVER_KIND_KEPT_VOLUME:
-      return "volume";
+      return "retained data";
     case v1::LEFTOVER_KIND_SNAPSHOT:
       return "snapshot";
     case v1::LEFTOVER_KIND_IMAGE:
@@ -325,7 +325,7 @@ std::string LeftoverWord(v1::LeftoverKind kind) {
 Lines RenderLeftovers(const google::protobuf::RepeatedPtrField<v1::Leftover>& leftovers,
                       const View& view) {
   if (leftovers.empty()) return {Line("no retained backups or data")};
-  Table table({"KIND", "CLUSTER", "WHERE", "NAME", "SIZE", "CREATED", "ROLLOUT"});
+  Table table({"KIND", "CLUSTER", "WHERE", "NAME", "SIZE", "CREATED", "MADE BY"});
   for (const v1::Leftover& leftover : leftovers) {
     const std::string where =
         leftover.kind() == v1::LEFTOVER_KIND_SNAPSHOT

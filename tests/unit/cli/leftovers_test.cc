@@ -43,8 +43,9 @@ TEST_F(LeftoversTest, AreATableAndWhatWasNotSeenIsNamed) {
   const Result result = Run({"leftovers", "logs"});
   EXPECT_EQ(result.exit, Exit::kOk);
   EXPECT_EQ(fleet_.leftovers_request.cluster(), "logs");
-  EXPECT_THAT(result.out, AllOf(HasSubstr("h1/search/os"), HasSubstr("2.5 GB"),
-                                HasSubstr("repository backups"), HasSubstr("volume")));
+  EXPECT_THAT(result.out,
+              AllOf(HasSubstr("h1/search/os"), HasSubstr("2.5 GB"), HasSubstr("repository backups"),
+                    HasSubstr("volume backup"), HasSubstr("retained data")));
   EXPECT_THAT(result.err, HasSubstr("not inspected: host h3: its agent is not connected"));
   EXPECT_THAT(Run({"leftovers", "-o", "json"}).out, HasSubstr("\"LEFTOVER_KIND_COLD_COPY\""));
 }
@@ -72,16 +73,21 @@ TEST_F(LeftoversTest, AsksAndTakesNoForAnAnswer) {
 
 TEST_F(LeftoversTest, WhereTwoHaveTheNameTheKindDecides) {
   EXPECT_THAT(Run({"leftovers", "remove", "h2/search/os", "drover-2", "-y"}).err,
-              HasSubstr("--kind copy, --kind volume"));
+              HasSubstr("--kind volume-backup, retained-data"));
   EXPECT_EQ(fleet_.removal.host(), "");
-  EXPECT_EQ(Run({"leftovers", "remove", "h2/search/os", "drover-2", "-y", "--kind", "volume"}).exit,
-            Exit::kOk);
-  EXPECT_EQ(fleet_.removal.kind(), v1::LEFTOVER_KIND_KEPT_VOLUME);
+  for (const char* kind : {"retained-data", "volume"}) {
+    fleet_.removal.Clear();
+    EXPECT_EQ(Run({"leftovers", "remove", "h2/search/os", "drover-2", "-y", "--kind", kind}).exit,
+              Exit::kOk);
+    EXPECT_EQ(fleet_.removal.kind(), v1::LEFTOVER_KIND_KEPT_VOLUME);
+  }
+  EXPECT_THAT(Run({"leftovers", "remove", "h2/search/os", "drover-2", "--kind", "all"}).err,
+              HasSubstr("expected volume-backup"));
 }
 
 TEST_F(LeftoversTest, WhatIsNotThereIsSaid) {
   EXPECT_THAT(Run({"leftovers", "remove", "h1/search/os", "drover-9", "-y"}).err,
-              HasSubstr("host h1 has no retained data named drover-9 for search/os"));
+              HasSubstr("host h1 has no leftover named drover-9 for search/os"));
   EXPECT_THAT(Run({"leftovers", "remove", "h3/search/os", "drover-1", "-y"}).err,
               HasSubstr("host h3 could not be inspected: its agent is not connected"));
   EXPECT_EQ(fleet_.removal.host(), "");

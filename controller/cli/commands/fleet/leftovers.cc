@@ -1,3 +1,4 @@
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -17,6 +18,18 @@ using Fleet = v1::FleetService::Stub;
 // Hosts and repositories are waited for; a removal is many unlinks.
 constexpr Millis kListTimeout{60'000};
 constexpr Millis kRemoveTimeout{600'000};
+
+// The values of --kind. Scripts may use those of release 0.2.0.
+const std::map<std::string, v1::LeftoverKind>& KindsByName() {
+  static const std::map<std::string, v1::LeftoverKind> kKinds = {
+      {"volume-backup", v1::LEFTOVER_KIND_COLD_COPY},
+      {"copy", v1::LEFTOVER_KIND_COLD_COPY},
+      {"retained-data", v1::LEFTOVER_KIND_KEPT_VOLUME},
+      {"volume", v1::LEFTOVER_KIND_KEPT_VOLUME},
+      {"image", v1::LEFTOVER_KIND_IMAGE}};
+  return kKinds;
+}
+constexpr char kKindNames[] = "volume-backup, retained-data or image";
 
 struct LeftoverArgs {
   std::string cluster, place, name, kind;
@@ -44,7 +57,7 @@ Exit List(Session& session, const LeftoverArgs& args) {
 
 bool IsMeant(const v1::Leftover& leftover, const Place& place, const LeftoverArgs& args) {
   if (leftover.kind() == v1::LEFTOVER_KIND_SNAPSHOT) return false;
-  const bool kind = args.kind.empty() || args.kind == LeftoverWord(leftover.kind());
+  const bool kind = args.kind.empty() || KindsByName().at(args.kind) == leftover.kind();
   return kind && leftover.host() == place.host && leftover.project() == place.project &&
          leftover.service() == place.service && leftover.name() == args.name;
 }
@@ -58,8 +71,8 @@ std::string NotThere(const v1::ListLeftoversResponse& listed, const Place& place
              " could not be inspected: " + Sanitize(unseen.reason());
     }
   }
-  return "host " + place.host + " has no retained data named " + args.name + " for " +
-         place.project + "/" + place.service + "; list it with: drover leftovers";
+  return "host " + place.host + " has no leftover named " + args.name + " for " + place.project +
+         "/" + place.service + "; list it with: drover leftovers";
 }
 
 void WarnOfUnkeptWrites(Session& session, const std::string& cluster) {
@@ -80,6 +93,8 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
                         "` is not HOST/PROJECT/SERVICE; to delete a snapshot: drover snapshot "
                         "delete CLUSTER SNAPSHOT");
   }
+  if (!args.kind.empty() && !KindsByName().contains(args.kind))
+    return session.Fail("--kind " + Sanitize(args.kind) + ": expected " + kKindNames);
   v1::ListLeftoversResponse listed;
   const grpc::Status status = Ask(session, "", listed);
   if (!status.ok()) return session.Fail(status);
@@ -90,8 +105,7 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
   if (meant.empty()) return session.Fail(NotThere(listed, *place, args));
   session.SayLines(RenderLeftovers(meant, session.ErrView()));
   if (meant.size() > 1) {
-    return session.Fail(
-        "several leftovers have that name: add --kind copy, --kind volume or --kind image");
+    return session.Fail(std::string("several leftovers have that name: add --kind ") + kKindNames);
   }
   const v1::Leftover& one = meant[0];
   if (one.missing()) {
@@ -100,7 +114,7 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
         "node on it first.",
         Tone::kWarn);
   } else if (one.kind() == v1::LEFTOVER_KIND_KEPT_VOLUME) {
-    session.Say("\nThis data was set aside by a rollback, and may hold writes that it discarded.",
+    session.Say("\nA rollback has retained this data, which may hold writes that it has not kept.",
                 Tone::kWarn);
     WarnOfUnkeptWrites(session, one.cluster());
   } else if (!one.rollout().empty() && !one.temporary()) {
@@ -136,7 +150,7 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
 
 void AddLeftovers(ArgParser& app, Command& selected) {
   ArgParser* group = app.add_subcommand(
-      "leftovers", "List the volume backups, data and snapshots that rollouts retained");
+      "leftovers", "List the volume backups, retained data, images and snapshots");
   auto args = std::make_shared<LeftoverArgs>();
   group->add_option("cluster", args->cluster, "Only this cluster")->type_name("CLUSTER");
   // Called after the subcommand's own callback where one was typed.
@@ -150,10 +164,7 @@ void AddLeftovers(ArgParser& app, Command& selected) {
       group->add_subcommand("remove", "Remove a volume backup or retained data from a host");
   AddName(sub, "place", args->place, "HOST/PROJECT/SERVICE", "Service that the data belongs to");
   AddName(sub, "name", args->name, "NAME", "Name shown by drover leftovers");
-  sub->add_option(
-         "--kind", args->kind,
-         "copy (volume backup), volume (retained data) or image, if several have that name")
-      ->OneOf({"copy", "volume", "image"})
+  sub->add_option("--kind", args->kind, kKindNames + std::string(", if several have that name"))
       ->type_name("KIND");
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Remove);

@@ -2,6 +2,7 @@
 // rollout.
 #include <algorithm>
 #include <utility>
+#include "common/base/quoting.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/rollouts/follow_route.h"
 #include "controller/cli/commands/rollouts/keep_writes.h"
@@ -19,18 +20,17 @@ namespace {
 Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout& rollout) {
   const bool returned = rollout.returned_to_service();
   session.Say(
-      "rollback of " + rollout.id() +
-      (returned
-           ? ": Drover has already returned to the old version, so this only ends the rollout. "
-           : ": the new image has opened no volume. "
-             "Drover aborts the rollout and starts the nodes that it stopped with the old "
-             "image. ") +
+      std::string(
+          returned
+              ? "Drover has already returned to the old version, so this only ends the upgrade. "
+              : "The new image has opened no volume. Drover ends the upgrade, and starts the nodes "
+                "that it stopped with the old image. ") +
       "No data is lost.");
   if (args.plan_only) {
     session.Say(kDryRunEnding);
     return session.Show(rollout, {});
   }
-  if (!session.Confirm("\nabort rollout " + rollout.id() + " now?", args.yes)) return Exit::kError;
+  if (!session.Confirm("\nEnd the upgrade now?", args.yes)) return Exit::kError;
   v1::AbortRolloutRequest request;
   request.set_id(rollout.id());
   request.set_reason("rolled back");
@@ -89,6 +89,15 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   if (const grpc::Status found = FindCluster(session, cluster); !found.ok())
     return session.Fail(found);
   RollBackArgs args = given;
+  if (args.revert) {
+    if (args.tier > 0 || args.accept_loss || args.keep_writes || args.may_continue ||
+        !args.admin.certificate.empty() || !args.admin.key.empty())
+      return session.Fail(
+          "--revert excludes --tier, --accept-loss, --keep-writes, --continue and the admin "
+          "certificate; omit them");
+    args.id = cluster;
+    return RollBack(session, args);
+  }
   if (args.keep_writes && args.discard_writes)
     return session.Fail("--keep-writes and --discard-writes exclude each other; give one of them");
   if (args.keep_writes) {
@@ -161,6 +170,10 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   }
   if (!status.ok()) return session.Fail(status);
   if (!response.has_plan()) return AbortInstead(session, args, response.rollout());
+  if (const local::Mode* mode = session.local();
+      mode != nullptr && !mode->path.empty() && !args.cluster.empty())
+    mode->hints.KeepPathCommand("rollback " + ShellWord(mode->path),
+                                "rollout rollback " + response.plan().undoes());
   if (!args.plan_only) return RunPlan(session, start, response.plan());
   const Exit exit =
       session.Show(response.plan(), local::PlanLines(response.plan(), session.OutView()));
@@ -199,7 +212,7 @@ void AddRollBackOptions(ArgParser* sub, RollBackArgs& args) {
   sub->add_flag("--dry-run,--plan", args.plan_only, "Show the plan, and change nothing");
   if (!args.revert) AddAdminCertificateOptions(sub, args.admin);
   sub->add_flag("-y,--yes", args.yes, "Do not ask for confirmation");
-  sub->add_flag("--detach", args.detach, "Start the rollout without watching it");
+  sub->add_flag("--detach", args.detach, "Start it without watching it");
 }
 
 void AddRollBack(ArgParser& app, Command& selected) {
@@ -212,6 +225,8 @@ void AddRollBack(ArgParser& app, Command& selected) {
   sub->add_flag(
       "--keep-writes", args->keep_writes,
       "Merge the writes that a rollback has not kept. After a new upgrade, it rolls that back");
+  sub->add_flag("--revert", args->revert,
+                "Undo the last rollback: return to the data and version from before it");
   OnRun(sub, selected, args, &RollBackLastUpgrade);
   Declare(sub, selected, {.path = local::PathUse::kHistory});
 }

@@ -216,8 +216,7 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const View& view) {
   if (plan.undoes().empty()) {
     row("Backup", view.in_fleet ? FleetBackupInWords(plan) : BackupInWords(plan));
   } else {
-    row("Restores",
-        RestoreInWords(plan) + (view.in_fleet ? "" : "; the current data is kept aside"));
+    row("Restores", RestoreInWords(plan) + (view.in_fleet ? "" : "; the current data is retained"));
     row("Data", plan.loss(), plan.keeps_writes() ? Tone::kPlain : Tone::kWarn);
   }
   view.in_fleet ? row("Impact", ImpactInWords(plan)) : row("Downtime", DowntimeInWords(plan));
