@@ -9,3 +9,4 @@ drover_room(drover_opensearch
     http/rest_client.cc rejections.cc rest_cluster_api.cc snapshots/restore_calls.cc retry_shards.cc snapshots/searchable_snapshots.cc security_check.cc settled.cc
     settings_calls.cc snapshots/restorable.cc snapshots/snapshot_calls.cc http/transfer_failure.cc http/tunnel_routing.cc snapshots/upgrade_snapshots.cc
   DEPENDS drover_base drover_rollout CURL::libcurl)
+drover_optimize(drover_opensearch)

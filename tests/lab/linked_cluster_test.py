@@ -155,7 +155,8 @@ class LongLinkedTest(LinkedCase):
         call("PUT", "/_cluster/settings", {"persistent": {"cluster.routing.allocation.disk.threshold_enabled": True}})
         call("PUT", "/old", {"settings": {"number_of_replicas": 2}, "mappings": {"enabled": False}})
         for _ in range(12):
-            call("POST", "/old/_bulk", (json.dumps({"index": {}}) + "\n" + json.dumps({"a": os.urandom(2 << 20).hex()}) + "\n").encode() * 2)
+            source = json.dumps({"a": os.urandom(2 << 20).hex()})
+            call("POST", "/old/_bulk", f'{{"index":{{}}}}\n{source}\n'.encode() * 2)
         self.drover("upgrade", NAME, "--to", NEW, *CONFIRMED)
         drover.end_controller(20)
         call("DELETE", "/old")

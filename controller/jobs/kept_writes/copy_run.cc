@@ -124,20 +124,25 @@ Status CopyRun::ForEachShardByHost(const ShardsToCopy& shards, const HostStep& c
       return GoOn(delay);
     };
     const auto step = [&](const auto&... shard) { return copy(shard..., &own, go_on); };
-    Stop(ForEachShard(by_host.at(host), step)).IgnoreError();
-    return own;
+    const Status ended = ForEachShard(by_host.at(host), step);
+    Stop(ended).IgnoreError();
+    return std::pair(std::move(own), ended);
   };
-  std::vector<std::future<KeptIndexes>> threads;
+  std::vector<std::future<std::pair<KeptIndexes, Status>>> threads;
   // The first runs in this thread, whose requests can be canceled.
   for (const auto& [host, unused] : by_host)
     threads.push_back(
         std::async(threads.empty() ? std::launch::deferred : std::launch::async, work, host));
   for (const auto& thread : threads) thread.wait();
+  Status status = Stop(OkStatus());
   for (auto& thread : threads) {
-    for (const auto& [name, result] : thread.get()) AddResult(result, &results[name]);
+    const auto [own, ended] = thread.get();
+    for (const auto& [name, result] : own) AddResult(result, &results[name]);
+    // The thread that has stalled adds why.
+    if (!ended.ok() && Message(ended).starts_with(Message(status))) status = ended;
   }
   done_by_host_.clear();
-  return Stop(OkStatus());
+  return status;
 }
 
 bool CopyRun::IsEndedBy(const Status& error) const {

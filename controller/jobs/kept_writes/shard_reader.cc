@@ -12,8 +12,9 @@ namespace {
 
 using opensearch::Documents;
 
-constexpr uint64_t kFirstWindow = 32;
-constexpr size_t kWindowBytes = size_t{4} << 20;
+// Larger windows take more memory, and are no faster.
+constexpr uint64_t kFirstWindow = 32, kLargestWindow = 1'000;
+constexpr size_t kWindowBytes = size_t{1} << 20;
 
 }  // namespace
 
@@ -25,7 +26,7 @@ ShardReader::ShardReader(NodeAccess node, ShardRange range, bool with_source)
     : node_(std::move(node)),
       range_(std::move(range)),
       with_source_(with_source),
-      largest_(opensearch::LargestPage(range_.settings)),
+      largest_(opensearch::LargestPage(range_.settings, kLargestWindow)),
       window_(with_source ? std::min(kFirstWindow, largest_) : largest_) {}
 
 std::string ShardReader::SearchOptions() const {
@@ -80,13 +81,12 @@ StatusOr<uint64_t> ShardReader::EndOfWindow() {
                                         {"size", 1},
                                         {"_source", false},
                                         {"track_total_hits", false},
+                                        {"seq_no_primary_term", true},
                                         {"query", OperationsBetween(range_.from, range_.to)},
                                         {"sort", nlohmann::json::array({"_seq_no"})}})));
   const nlohmann::json& last = opensearch::At(answer, {"hits", "hits"});
   if (last.empty()) return range_.to;
-  return std::max(opensearch::Unsigned(opensearch::At(last.front(), {"sort"}).front()),
-                  range_.from) +
-         1;
+  return std::max(opensearch::Unsigned(opensearch::At(last.front(), {"_seq_no"})), range_.from) + 1;
 }
 
 StatusOr<Documents> ShardReader::Next() {

@@ -1,5 +1,6 @@
 #include "controller/opensearch/documents/bulk_writer.h"
 
+#include <absl/strings/str_cat.h>
 #include <algorithm>
 #include <deque>
 #include <numeric>
@@ -14,6 +15,7 @@ namespace {
 // A write waits a minute for its shard or its index.
 constexpr Millis kBulkTimeout{75'000};
 constexpr Millis kFirstBackoff{500}, kLongestBackoff{64'000};
+constexpr char kBulkPath[] = "/_bulk?pipeline=_none&wait_for_active_shards=1&filter_path=";
 constexpr size_t kBulkBytes = size_t{8} << 20;
 constexpr int64_t kTooLarge = 413, kTooMany = 429, kNoAnswer = 503;
 
@@ -22,9 +24,9 @@ StatusOr<std::vector<WriteResult>> SendOneBulk(RestClient& client, std::string l
                                                size_t count) {
   const RestRequest request{
       .method = "POST",
-      .path =
-          "/_bulk?pipeline=_none&wait_for_active_shards=1&filter_path=error,items.*.status,"
-          "items.*._index,items.*.result,items.*.error.type,items.*.error.shard",
+      .path = std::string(kBulkPath) +
+              "error,items.*.status,"
+              "items.*._index,items.*.result,items.*.error.type,items.*.error.shard",
       .body = std::move(lines),
       .timeout = kBulkTimeout};
   const StatusOr<RestAnswer> sent = client.CallOnce(request, {});
@@ -51,6 +53,25 @@ std::string BulkAction(const char* type, const nlohmann::json& target, const std
   std::string lines = Dump({{type, target}}) + "\n";
   if (!source.empty()) lines.append(source).push_back('\n');
   return lines;
+}
+
+// A JSON object for each line would take a tenth of a copy's time.
+std::string VersionedAction(const std::string& index, const StoredDocument& document) {
+  return absl::StrCat(R"({"index":{"_id":)", Dump(document.id), R"(,"_index":)", Dump(index),
+                      document.routing ? R"(,"routing":)" + Dump(*document.routing) : "",
+                      R"(,"version":)", document.version, R"(,"version_type":"external_gte"}})",
+                      "\n", document.source, "\n");
+}
+
+bool TryVersionedWrites(RestClient& client, const std::string& index, const Documents& documents) {
+  RestRequest request{
+      .method = "POST", .path = std::string(kBulkPath) + "errors", .timeout = kBulkTimeout};
+  for (const StoredDocument& one : documents) {
+    if (request.body.size() + one.source.size() > kBulkBytes) return false;
+    request.body += VersionedAction(index, one);
+  }
+  const StatusOr<RestAnswer> sent = client.CallOnce(request, {});
+  return sent.ok() && sent->status == 200 && At(ParseJson(sent->body), {"errors"}) == false;
 }
 
 StatusOr<std::vector<WriteResult>> WriteInBulk(RestClient& client,

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/opensearch/documents/documents.h"
 #include "controller/opensearch/http/rest_client.h"
 
 namespace drover::opensearch {
@@ -23,6 +24,12 @@ struct WriteResult {
 
 // The lines of one write. `source` is on one line, and empty for a deletion.
 std::string BulkAction(const char* type, const nlohmann::json& target, const std::string& source);
+
+// Indexes the document with its routing and version, unless the index has a higher version.
+std::string VersionedAction(const std::string& index, const StoredDocument& document);
+
+// One small request, without a result for each document. True only if all have their versions.
+bool TryVersionedWrites(RestClient& client, const std::string& index, const Documents& documents);
 
 // Is called before each request, and waits for `delay` first. An error ends the writes.
 using BeforeBulk = std::function<Status(Millis delay)>;

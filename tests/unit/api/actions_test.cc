@@ -99,11 +99,10 @@ TEST(ActionsTest, WhereARuleAsksItMayBeApproved) {
   rollout.phase = Phase::kPaused;
   rollout.reason = "rules.pause_after: os-1 done; look at it";
   rollout.holds = {{rollout::PauseCause::kRule}};
-  EXPECT_THAT(
-      Commands(rollout),
-      ElementsAre("drover rollout resume 7f3c9a1e   # continues the rollout",
-                  "drover rollout approve 7f3c9a1e   # approves it",
-                  "drover rollout abort 7f3c9a1e   # aborts it", "drover rollout show 7f3c9a1e"));
+  EXPECT_THAT(Commands(rollout), ElementsAre("drover rollout resume 7f3c9a1e   # continues it",
+                                             "drover rollout approve 7f3c9a1e   # approves it",
+                                             "drover rollout abort 7f3c9a1e   # aborts it",
+                                             "drover rollout show 7f3c9a1e"));
   EXPECT_EQ(ActionsOf(rollout)[1].call(), "RolloutService/ApproveRollout");
 }
 
@@ -117,7 +116,7 @@ TEST(ActionsTest, FitTheState) {
   EXPECT_EQ(Commands(rollout)[1], "drover rollout resume 7f3c9a1e   # withdraws the pause");
   rollout.phase = Phase::kPaused;
   rollout.reason = "an operator asked for it";
-  EXPECT_EQ(Commands(rollout)[0], "drover rollout resume 7f3c9a1e   # continues the rollout");
+  EXPECT_EQ(Commands(rollout)[0], "drover rollout resume 7f3c9a1e   # continues it");
   EXPECT_EQ(Commands(rollout)[1], "drover rollout abort 7f3c9a1e   # aborts it");
   rollout.phase = Phase::kFailed;
   EXPECT_EQ(Commands(rollout)[0], "drover rollout show 7f3c9a1e");

@@ -204,6 +204,26 @@ TEST(CopyTimeTest, TheSearchesFollowTheDocumentsAndNotTheOperations) {
   EXPECT_LT(searches, 15);
 }
 
+TEST(CopyTimeTest, OnlyAPageWithAnErrorIsWrittenAgain) {
+  FakeData newer = SampleBackup();
+  for (int number = 0; number < 2'000; ++number)
+    newer.indexes["books"].Write(std::to_string(number), {{"price", number}});
+  Rollback rollback(newer);
+  int first_attempts = 0, repetitions = 0;
+  rollback.live->intercept = [&](const WireRequest& request) -> std::optional<WireAnswer> {
+    if (!request.path.starts_with("/_bulk")) return std::nullopt;
+    const bool is_first = request.path.ends_with("filter_path=errors");
+    if (++(is_first ? first_attempts : repetitions) == 2 && is_first)
+      return WireAnswer{200, R"({"errors":true})"};
+    return std::nullopt;
+  };
+  EXPECT_THAT(rollback.Run(), IsEmpty());
+  EXPECT_EQ(Contents(rollback.live->data), Contents(newer));
+  EXPECT_EQ(rollback.copy.copied, 2'000U);
+  EXPECT_GT(first_attempts, 2);
+  EXPECT_EQ(repetitions, 1);
+}
+
 TEST(CopyTimeTest, TwoHostsAreReadAtTheSameTime) {
   FakeData first = AfterClients(SampleBackup()), second = first;
   first.indexes["fresh"].has_copy = second.indexes["books"].has_copy = false;

@@ -216,7 +216,9 @@ WireAnswer FakeOpenSearch::OnCluster(const opensearch::WireRequest& request,
       if (type != "delete") std::getline(lines, source);
       items.push_back({{type, Write(type, action[type], opensearch::ParseJson(source))}});
     }
-    return Answered({{"items", items}});
+    json answer = {{"errors", items.dump().contains(R"("error":)")}};
+    if (!request.path.ends_with("filter_path=errors")) answer["items"] = items;
+    return Answered(answer);
   }
   if (path.starts_with("/_alias/")) {
     json holders;
@@ -362,8 +364,7 @@ WireAnswer FakeOpenSearch::OnDocuments(const opensearch::WireRequest& request,
   if (body.contains("from")) {
     std::ranges::sort(hits, {}, [](const json& hit) { return hit["_seq_no"].get<uint64_t>(); });
     json& page = answer["hits"]["hits"] = json::array();
-    if (const size_t from = body["from"]; from < hits.size())
-      page.push_back({{"sort", {hits[from]["_seq_no"]}}});
+    if (const size_t from = body["from"]; from < hits.size()) page.push_back(hits[from]);
     return Answered(answer);
   }
   scroll_ = std::move(hits);

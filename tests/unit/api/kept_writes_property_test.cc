@@ -69,6 +69,12 @@ class ModelNode final : public opensearch::Transport {
     } else if (path.starts_with("/logs/_mget")) {
       for (const json& one : body["docs"])
         answer["docs"].push_back(Hit(one["_id"], !path.ends_with("_source=false")));
+    } else if (body.contains("from")) {
+      BeginScroll(body);
+      std::ranges::sort(scroll_, {},
+                        [](const json& hit) { return hit["_seq_no"].get<uint64_t>(); });
+      if (const size_t from = body["from"]; from < scroll_.size())
+        answer["hits"]["hits"].push_back(scroll_[from]);
     } else if (request.method == "POST") {
       if (path.starts_with("/logs/_search")) BeginScroll(body);
       answer = {{"_scroll_id", "s"}, {"hits", {{"total", {{"value", total_}}}}}};

@@ -34,7 +34,8 @@ struct Bucket {
   uint64_t documents = 0;
   double sum = 0;  // of their sequence numbers
 };
-using Buckets = std::map<uint64_t, Bucket>;  // by their first number
+using Buckets = std::map<uint64_t, Bucket>;                 // by their first number
+using PageWrite = std::future<std::pair<Documents, bool>>;  // the page, and whether it is written
 
 class ClosedShardCopier {
  public:
@@ -101,15 +102,37 @@ class ClosedShardCopier {
   }
 
   StatusOr<uint64_t> CopyAbove(uint64_t mark) {
-    return ForEachPage(
+    StatusOr<uint64_t> seen = ForEachPage(
         retained_,
         {order_.index.name, order_.index.settings, order_.shard.shard, mark,
          order_.shard.retained.operations},
         [this](Documents page) {
-          return order_.index.stream.empty() ? WriteVersions(std::move(page))
+          return order_.index.stream.empty() ? BeginWrite(std::move(page))
                                              : WriteToStream(std::move(page));
         },
         &result_);
+    if (seen.ok()) DROVER_RETURN_IF_ERROR(EndWrite(std::move(writing_)));
+    return seen;
+  }
+
+  // Two pages are under way at a time, so that the node never waits for the next.
+  Status BeginWrite(Documents page) {
+    DROVER_RETURN_IF_ERROR(order_.go_on(Millis(0)));
+    if (page.empty()) return OkStatus();
+    return EndWrite(std::exchange(
+        writing_, std::async(std::launch::async, [this, page = std::move(page)]() mutable {
+          const bool is_written = TryVersionedWrites(live_, order_.index.name, page);
+          return std::pair(std::move(page), is_written);
+        })));
+  }
+
+  // A page that has met any obstacle is written again, with a result for each document.
+  Status EndWrite(PageWrite write) {
+    if (!write.valid()) return OkStatus();
+    auto [page, is_written] = write.get();
+    if (!is_written) return WriteVersions(std::move(page));
+    result_.set_created(result_.created() + page.size());
+    return OkStatus();
   }
 
   // Sends an action for each document, and returns those with a conflict.
@@ -142,12 +165,7 @@ class ClosedShardCopier {
   }
 
   Status WriteVersions(Documents page) {
-    const auto action = [this](const StoredDocument& one) {
-      json target = TargetOf(one);
-      target["version"] = one.version;
-      target["version_type"] = "external_gte";
-      return opensearch::BulkAction("index", target, one.source);
-    };
+    const auto action = std::bind_front(opensearch::VersionedAction, order_.index.name);
     DROVER_ASSIGN_OR_RETURN(page, Send(std::move(page), action));
     if (page.empty()) return OkStatus();
     // These were deleted and created again, with a lower version. A deletion keeps its own for
@@ -299,6 +317,7 @@ class ClosedShardCopier {
   opensearch::RestClient& live_;
   const ClosedShardOrder& order_;
   control::v1::KeptIndex& result_;
+  PageWrite writing_;
 };
 
 }  // namespace

@@ -59,7 +59,12 @@ TEST(LossTest, AppendedDocumentsLengthenTheDowntime) {
   undone.Run();
   const Millis without = testing::UndoOf(undone).value().expected;
   SetOperationsOnLogs(1'001'000, 1'001'000, &undone);
-  EXPECT_EQ(testing::UndoOf(undone).value().expected - without, std::chrono::seconds(100));
+  EXPECT_EQ(testing::UndoOf(undone).value().expected - without, std::chrono::seconds(33));
+  // As many updates of a few documents take no time, unless those are large.
+  SetOperationsOnLogs(1'001'000, 1000, &undone);
+  EXPECT_EQ(testing::UndoOf(undone).value().expected, without);
+  undone.world.cluster.indices.front().primary_bytes = 100'000'000;
+  EXPECT_EQ(testing::UndoOf(undone).value().expected - without, std::chrono::seconds(10));
 }
 
 TEST(LossTest, AWriteAfterThePlanMakesItStale) {
