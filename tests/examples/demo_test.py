@@ -13,7 +13,7 @@ from drover_lab import check, clusters, drover, images, specs
 from drover_lab.shell import exclusive, run
 
 REFUSED = 2
-UPGRADE, ROLLBACK, TROUBLESHOOTING = (f"docs/how-to/{name}.md" for name in ("upgrade", "rollback", "troubleshooting"))
+UPGRADE, TROUBLESHOOTING = (f"docs/how-to/{name}.md" for name in ("upgrade", "troubleshooting"))
 
 
 def shortened(screen):
@@ -52,8 +52,8 @@ class DemoTest(ExampleCase):
         self.assert_shown("docs/getting-started/first-cluster.md", "three-hosts", summary)
         self.assert_shown(UPGRADE, "return", without_plan(failure))
         self.assertRegex(rolled_back, r"✔ acknowledged documents .* 0 lost")
-        self.assert_shown(ROLLBACK, "rollback", rollback)
-        self.assert_shown(TROUBLESHOOTING, "status", re.sub(r"(?s)\ncontroller .*?\n\n|\n\nopen rollouts.*", "\n…\n", status))
+        self.assertRegex(rollback, "Restores +the volume backup")
+        self.assert_shown(TROUBLESHOOTING, "status", re.sub(r"(?s)\ncontroller .*?\n\n|\n\nhosts \d.*", "\n…\n", status))
 
     def outdated(self):
         with exclusive():
@@ -70,7 +70,7 @@ class DemoTest(ExampleCase):
         file = self.spec.folder("h1") / "docker-compose.yml"
         original = file.read_text()
         file.write_text(original.replace("    environment:\n", "    environment:\n      - search.max_bucket=20000\n"))
-        self.assert_shown(TROUBLESHOOTING, "failed-trial", without_plan(self.screen("drover restart demo", REFUSED)))
+        self.assertRegex(" ".join(self.screen("drover restart demo", REFUSED).split()), "nothing was stopped.*unknown setting.*--waive T1")
         file.write_text(original)
 
 

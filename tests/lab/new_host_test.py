@@ -16,6 +16,7 @@ from drover_lab.shell import exclusive, wait_until, write_file
 from single_host_test import BIN, HOST, OLD, SingleHostCase
 
 GUIDE = (settings.SOURCE.parents[1] / "docs/how-to/new-host.md").read_text()
+PERMISSIONS = (settings.SOURCE.parents[1] / "docs/reference/permissions.md").read_text()
 # h2 has only docker-compose 1.29.
 NEW_HOST = "h3"
 PORT = 9290
@@ -129,7 +130,7 @@ class LongNewHostTest(SingleHostCase):
         self.move_to_new_host()
         self.start_and_register_secured()
         file = self.state / "clusters/search.yaml"
-        [line] = re.findall(r"tls: .*", GUIDE.replace("/root", str(BACKUP)))
+        [line] = re.findall(r"tls: .trust.*", PERMISSIONS.replace("/root", str(BACKUP)))
         write_file(self.directory / "copy.yaml", re.sub(r"tls: .*", line, file.read_text()))
         self.expect(self.drover("cluster", "check", ".", "--cluster-file", "copy.yaml"), 0)
         self.follow("restore", {"SNAPSHOT": snapshot})

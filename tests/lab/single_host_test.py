@@ -238,6 +238,9 @@ class ScreensTest(SingleHostCase):
         self.expect(self.drover("rollback", ".", "--yes"), 1, "already rolled back")
         self.assert_in_manual(upgrade, "docs/getting-started/single-host.md")
         self.assert_in_manual(rollback, "docs/getting-started/single-host.md")
+        leftovers = self.expect(self.drover("leftovers", "."), 0)
+        self.assertRegex(leftovers, "(?s)retained data.*volume backup|volume backup.*retained data")
+        self.assertNotRegex(upgrade + rollback + leftovers, r"(?i)\b(controller|agent|tier|rollout|cluster file)s?\b")
 
 
 class LongOfficialSampleTest(SingleHostCase):

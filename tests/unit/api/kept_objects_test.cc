@@ -67,6 +67,25 @@ TEST(KeptObjectsTest, KeepsAndCountsThem) {
               ElementsAre("3 users", "1 policy", "2 saved objects"));
 }
 
+void ExpectAsInTheBackup(const std::string& name, const json& settings) {
+  FakeData backup = BackupWithObjects();
+  backup.Create(name).Write("before", {{"n", 1}});
+  backup.indexes[name].settings = settings;
+  FakeData newer = backup;
+  newer.indexes[name].Write("since", {{"n", 2}});
+  Rollback rollback(newer, backup);
+  EXPECT_THAT(rollback.Run(), IsEmpty());
+  EXPECT_EQ(Contents(rollback.live->data), Contents(backup));
+}
+
+TEST(KeptObjectsTest, ARollupsTargetStaysAsInTheBackup) {
+  ExpectAsInTheBackup("hourly", {{"index.plugins.rollup_index", "true"}});
+}
+
+TEST(KeptObjectsTest, WhatPluginsWriteStaysAsInTheBackup) {
+  ExpectAsInTheBackup(".opendistro-alerting-alerts", json::object());
+}
+
 TEST(KeptObjectsTest, TheMarkOfTheTemporaryNodesBootstrapIsNoSettingOfTheOwner) {
   Rollback rollback(AfterOwner(), BackupWithObjects());
   rollback.hosts.nodes["1"]->data.settings["cluster.metadata.unsafe-bootstrap"] = "true";
