@@ -59,7 +59,7 @@ StatusOr<std::string> FindMatch(const std::string& source, const std::vector<std
   std::error_code error;
   for (fs::recursive_directory_iterator it(source, error), end; !error && it != end;
        it.increment(error)) {
-    const std::string path = it->path().lexically_relative(source);
+    std::string path = it->path().lexically_relative(source);
     if (path == kKeptFolder) it.disable_recursion_pending();
     if (MatchesAny(patterns, path) && counts(path)) return path;
   }

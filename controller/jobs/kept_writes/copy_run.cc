@@ -129,6 +129,7 @@ Status CopyRun::ForEachShardByHost(const ShardsToCopy& shards, const HostStep& c
     return std::pair(std::move(own), ended);
   };
   std::vector<std::future<std::pair<KeptIndexes, Status>>> threads;
+  threads.reserve(by_host.size());
   // The first runs in this thread, whose requests can be canceled.
   for (const auto& [host, unused] : by_host)
     threads.push_back(
