@@ -45,10 +45,10 @@ def measure(gigabytes: float, log: TextIO) -> tuple[list[Row], dict[str, float]]
     rows: list[Row] = []
     downtimes: dict[str, float] = {}
     for way, tier in WAYS.items():
-        data.call("DELETE", f"/{INDEX}?ignore_unavailable")
+        data.call("DELETE", f"/{INDEX}?ignore_unavailable=true")
         data.call("PUT", f"/{INDEX}", {"settings": {"number_of_shards": 3}})
         bulk("index", range(CHANGES.before))
-        data.call("GET", "/_cluster/health?wait_for_status=green&wait_for_no_relocating_shards&timeout=20m")
+        data.call("GET", "/_cluster/health?wait_for_status=green&wait_for_no_relocating_shards=true&timeout=20m")
         drover(log, "upgrade", NAME, "--to", TO, *QUICK)
         if not rows:
             added = linking_seconds()
