@@ -170,8 +170,9 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   }
   if (!status.ok()) return session.Fail(status);
   if (!response.has_plan()) return AbortInstead(session, args, response.rollout());
-  if (const local::Mode* mode = session.local();
-      mode != nullptr && !mode->path.empty() && !args.cluster.empty())
+  if (const local::Mode* mode = session.local(); mode != nullptr && !mode->path.empty() &&
+                                                 session.options().cluster.empty() &&
+                                                 !args.cluster.empty())
     mode->hints.KeepPathCommand("rollback " + ShellWord(mode->path),
                                 "rollout rollback " + response.plan().undoes());
   if (!args.plan_only) return RunPlan(session, start, response.plan());
