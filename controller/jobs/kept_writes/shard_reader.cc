@@ -12,7 +12,7 @@ namespace {
 
 using opensearch::Documents;
 
-// Larger windows take more memory, and are no faster.
+// Larger windows take more memory.
 constexpr uint64_t kFirstWindow = 32, kLargestWindow = 1'000;
 constexpr size_t kWindowBytes = size_t{1} << 20;
 

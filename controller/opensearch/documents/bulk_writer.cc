@@ -55,7 +55,7 @@ std::string BulkAction(const char* type, const nlohmann::json& target, const std
   return lines;
 }
 
-// A JSON object for each line would take a tenth of a copy's time.
+// Without a JSON object, because a copy calls this for every document.
 std::string VersionedAction(const std::string& index, const StoredDocument& document) {
   return absl::StrCat(R"({"index":{"_id":)", Dump(document.id), R"(,"_index":)", Dump(index),
                       document.routing ? R"(,"routing":)" + Dump(*document.routing) : "",
