@@ -116,9 +116,11 @@ Status CopyRun::ForEachShardByHost(const ShardsToCopy& shards, const HostStep& c
   for (const auto& one : shards) by_host[job_.retained.HostOf(one.second.node)].push_back(one);
   const auto work = [&](const std::string& host) {
     KeptIndexes own;
+    bool follows = false;  // another thread, whose error says more
     const CopyWait go_on = [&](Millis delay) {
       {
         const std::scoped_lock lock(mutex_);
+        follows = !stop_.ok();
         done_by_host_[host] = DocumentsDone(own);
       }
       return GoOn(delay);
@@ -126,7 +128,7 @@ Status CopyRun::ForEachShardByHost(const ShardsToCopy& shards, const HostStep& c
     const auto step = [&](const auto&... shard) { return copy(shard..., &own, go_on); };
     const Status ended = ForEachShard(by_host.at(host), step);
     Stop(ended).IgnoreError();
-    return std::pair(std::move(own), ended);
+    return std::pair(std::move(own), follows ? OkStatus() : ended);
   };
   std::vector<std::future<std::pair<KeptIndexes, Status>>> threads;
   threads.reserve(by_host.size());
@@ -135,13 +137,13 @@ Status CopyRun::ForEachShardByHost(const ShardsToCopy& shards, const HostStep& c
     threads.push_back(
         std::async(threads.empty() ? std::launch::deferred : std::launch::async, work, host));
   for (const auto& thread : threads) thread.wait();
-  Status status = Stop(OkStatus());
+  Status status;
   for (auto& thread : threads) {
     const auto [own, ended] = thread.get();
     for (const auto& [name, result] : own) AddResult(result, &results[name]);
-    // The thread that has stalled adds why.
-    if (!ended.ok() && Message(ended).starts_with(Message(status))) status = ended;
+    status.Update(ended);
   }
+  status.Update(Stop(OkStatus()));
   done_by_host_.clear();
   return status;
 }
