@@ -124,10 +124,7 @@ StatusOr<uint64_t> ReindexClient::CopyUnderNewIds(
   for (const StoredDocument& one : DocumentsOf(At(found, {"hits", "hits"}))) {
     const std::string id = new_id(one.id);
     if (id.empty()) continue;
-    writes.push_back(BulkAction(
-        "index",
-        {{"_index", to}, {"_id", id}, {"version", one.version}, {"version_type", "external_gte"}},
-        one.source));
+    writes.push_back(VersionedAction(to, {.id = id, .version = one.version, .source = one.source}));
     if (from == to)
       deletions.push_back(BulkAction("delete", {{"_index", from}, {"_id", one.id}}, ""));
   }

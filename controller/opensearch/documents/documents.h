@@ -14,8 +14,8 @@
 namespace drover::opensearch {
 
 struct StoredDocument {
-  std::string index, id;
-  std::optional<std::string> routing;
+  std::string index = {}, id;
+  std::optional<std::string> routing = {};
   uint64_t sequence = 0, term = 0, version = 0;
   std::string source;  // on one line; empty if it was not requested
 };
