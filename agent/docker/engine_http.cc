@@ -24,6 +24,9 @@ constexpr Millis kCancelTick{200};
 }  // namespace
 
 struct HttpExchange::State {
+  // Beast reads only 512 bytes at a time, unless its buffer has more room.
+  State() { buffer.reserve(piece.size()); }
+
   asio::io_context context{1};
   asio::local::stream_protocol::socket socket{context};
   beast::flat_buffer buffer;
