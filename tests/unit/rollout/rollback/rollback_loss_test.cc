@@ -67,6 +67,14 @@ TEST(LossTest, AppendedDocumentsLengthenTheDowntime) {
   EXPECT_EQ(testing::UndoOf(undone).value().expected - without, std::chrono::seconds(10));
 }
 
+TEST(LossTest, SeveralNodesAreDownForFourStarts) {
+  Harness undone = FullStop();
+  SetOperationsOnLogs(1000, 1000, &undone);
+  undone.Run();
+  SetOperationsOnLogs(1001, 1001, &undone);
+  EXPECT_EQ(testing::UndoOf(undone).value().expected, 4 * std::chrono::seconds(15));
+}
+
 TEST(LossTest, AWriteAfterThePlanMakesItStale) {
   Harness undone = FullStop();
   undone.Run();
