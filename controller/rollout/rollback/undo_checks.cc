@@ -199,7 +199,7 @@ Finding WayHolds(const Plan& plan, const World& world) {
     return Block(obstacle, "finish the upgrade, or create a new plan: " + CommandToRepeat(plan));
   }
   if (const std::string missing = MissingCopies(plan, world); !missing.empty()) {
-    return Block("the volume backup " + CopiesOf(plan) + " is gone: of " + missing,
+    return Block("the volume backup of " + missing + " is gone (" + CopiesOf(plan) + ")",
                  plan.snapshot.empty()
                      ? "put it back if you have a copy; the upgrade made no other backup"
                      : "see the plan of a rollback from the snapshot: " +

@@ -312,7 +312,7 @@ TEST(RollbackTest, TierTwoBlocksWhereACopyIsGone) {
                                  testing::HealthySpec(), world, {});
   ASSERT_TRUE(plan.ok());
   EXPECT_FALSE(plan->Startable());
-  EXPECT_THAT(plan->checks[3].evidence, HasSubstr("is gone: of os-2 on h2"));
+  EXPECT_THAT(plan->checks[3].evidence, HasSubstr("of os-2 on h2 is gone"));
 }
 
 TEST(RollbackTest, TierThreeFillsAFreshClusterFromTheSnapshot) {
