@@ -158,7 +158,7 @@ void AppendRollouts(Lines& out, const v1::ListRolloutsResponse& rollouts, const 
   }
   out.emplace_back();
   if (!running.empty()) {
-    out.emplace_back("open rollouts", Tone::kBold);
+    out.emplace_back("in progress", Tone::kBold);
     Append(out, RenderRollouts(running, view));
     if (running.size() > kMostLooks) out.emplace_back("follow: drover rollout watch ROLLOUT");
     for (const v1::Rollout& rollout : running) {
@@ -167,7 +167,7 @@ void AppendRollouts(Lines& out, const v1::ListRolloutsResponse& rollouts, const 
     }
     return;
   }
-  out.emplace_back(last.empty() ? "no rollout yet" : "no rollout is open; the last one was",
+  out.emplace_back(last.empty() ? "no upgrade yet" : "nothing is in progress; the last change was",
                    Tone::kBold);
   if (!last.empty()) Append(out, RenderRollouts(last, view));
 }
