@@ -202,7 +202,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
         "timers and version ranges skip " + (first < *release ? first.ToString() + " to " : "") +
         release->ToString() +
         (back && back->major == release->major && back->minor == release->minor
-             ? "; status will alarm"
+             ? "; status reminds you"
              : ""));
   }
   NoteEarlierHop(upgrades, *undone.plan, &request);
