@@ -116,7 +116,9 @@ class OracleClient:
             except HttpError as error:
                 if attempt and done and done in str(error):
                     return
-                raise
+                if "snapshot_in_progress_exception" not in str(error):
+                    raise
+                self._await_cluster()
 
     def _compare(self, what: str, found: object, expected: object) -> None:
         if found != expected:
