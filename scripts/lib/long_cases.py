@@ -2,6 +2,7 @@
 """Keeps tests/long_cases.tsv, the last pass of each long case, for scripts/test.
 
 `order BUILD` prints a pattern for ctest's -R for each case, the stalest first. `record BUILD` enters the passes in BUILD's reports.
+`count BUILD` says how many have not passed since the last release.
 """
 
 import json
@@ -14,7 +15,8 @@ from typing import NamedTuple
 
 import test_report
 
-TABLE = Path(__file__).resolve().parents[2] / "tests/long_cases.tsv"
+ROOT = Path(__file__).resolve().parents[2]
+TABLE = ROOT / "tests/long_cases.tsv"
 
 
 class Pass(NamedTuple):
@@ -42,6 +44,14 @@ def order(build: Path) -> None:
         print(f"^{re.escape(case)}$")
 
 
+def count(build: Path) -> None:
+    """The changelog begins with the next release. A pass on the day of the last one does not count."""
+    version, day = re.findall(r"(?m)^## (\S+) \((.*)\)$", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"))[1]
+    table, cases = read_table(), long_cases(build)
+    stale = sum(case not in table or table[case].time.partition("T")[0] <= day for case in cases)
+    print(f"{stale} of {len(cases)} long cases have not passed since {version}" + ("; run scripts/test --oldest MINUTES" if stale else ""))
+
+
 def record(build: Path) -> None:
     """A pass counts only on committed code, and only if the case has not failed on that commit. Rows of deleted cases are dropped."""
     table = read_table()
@@ -59,4 +69,4 @@ def record(build: Path) -> None:
 
 
 if __name__ == "__main__":
-    {"order": order, "record": record}[sys.argv[1]](Path(sys.argv[2]))
+    {"order": order, "count": count, "record": record}[sys.argv[1]](Path(sys.argv[2]))

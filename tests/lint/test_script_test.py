@@ -27,6 +27,7 @@ class TestScriptTest(unittest.TestCase):
         self.append("scripts/lib/steps.sh", "hold_lab() { echo hold_lab >> calls; }\ndemo_is_up() { false; }\n")
         shutil.copy(SOURCE / "tests/allowed_skips.txt", self.root / "tests")
         self.table = self.append("tests/long_cases.tsv", "case\tcommit\ttime\tseconds\n")
+        self.append("CHANGELOG.md", "## 0.3.0 (2003-01-01)\n## 0.2.0 (2002-01-01)\n## 0.1.0 (2001-01-01)\n")
         self.append("bin/git", '[ "$1" != describe ] || echo new\n')
         for label in ("unit", "simulation", "web", "lab", "lab-all"):
             self.plant(f"{label}.Passes", label, "true")
@@ -55,6 +56,14 @@ class TestScriptTest(unittest.TestCase):
         self.expect(".ci/run", 0, "5 passed, 0 failed, 0 skipped")
         self.expect("scripts/test --all --record", 0, "6 passed, 0 failed, 0 skipped")
         self.assertIn("| lab-all.Passes | passed |", (self.root / "build/release/report.md").read_text())
+
+    def test_it_counts_the_long_cases_without_a_pass_since_the_last_release(self):
+        for name, day in (("Before", "2001-06-01"), ("OnItsDay", "2002-01-01"), ("After", "2002-01-02")):
+            self.plant(name, "lab-all", "true")
+            self.append(self.table, f"{name}\told\t{day}T12:00:00Z\t1\n")
+        advice = "3 of 4 long cases have not passed since 0.2.0; run scripts/test --oldest MINUTES"
+        self.assertIn(advice, self.expect(".ci/run", 0, "5 passed, 0 failed, 0 skipped"))
+        self.assertIn("\n0 of 4 long cases have not passed since 0.2.0\n", self.expect("scripts/test --all", 0, "0 failed, 0 skipped"))
 
     def passes(self):
         return dict(line.split("\t")[:2] for line in self.table.read_text().splitlines()[1:])
