@@ -340,13 +340,12 @@ StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
     container = present->container;
   }
   if (container.empty()) return Unavailable("The temporary node is not running yet");
-  StatusOr<v1::RehearsalAnswer> answer = present->connection.Send(
-      parts_.engine, container, static_cast<uint16_t>(present->order.port()), call, present->stop);
-  if (answer.ok()) return answer;
   const StatusOr<ContainerDetail> detail = parts_.engine->InspectContainer(container);
   if (detail.status().code() == StatusCode::kNotFound) return NotKnown(id);
   if (!detail.ok()) return detail.status();
-  return detail->state == "running" ? answer : Unavailable("The temporary node has stopped");
+  if (detail->state != "running") return Unavailable("The temporary node has stopped");
+  return present->connection.Send(
+      parts_.engine, container, static_cast<uint16_t>(present->order.port()), call, present->stop);
 }
 
 Status Rehearsals::Remove(const std::shared_ptr<Present>& present) {
