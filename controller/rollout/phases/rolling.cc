@@ -130,7 +130,9 @@ void OnBatchFailed(Engine& e, const std::vector<int>& batch) {
     const MemberState& m = e.member(i);
     if (m.step == MemberStep::kFailed) {
       AdvanceFailed(e, i);
-      settled = settled && !e.Busy(i) && m.failure->aftermath == Aftermath::kSettled;
+      const bool returns_alone = !e.plan().StopsAll() && m.return_step != ReturnStep::kNone;
+      settled =
+          settled && (!e.Busy(i) || returns_alone) && m.failure->aftermath == Aftermath::kSettled;
     } else if (e.plan().StopsAll()) {
       // The others would wait for it: what each does now comes to its end.
       settled = settled && !e.Busy(i);

@@ -223,19 +223,22 @@ bool HasReturned(const Rollout& rollout) {
          rollout.returning.obstacle.empty() && std::ranges::none_of(rollout.members, is_new_again);
 }
 
-// All nodes take each step together. A running node is compared before it is stopped, because it
-// may serve clients that Drover cannot see.
+// In a full-cluster restart, all nodes take each step together. Otherwise none waits for another,
+// whose host may be lost. A running node is compared before it is stopped, because it may serve
+// clients that Drover cannot see.
 Flow AdvanceReturn(Engine& e) {
   const std::string& obstacle = e.r().returning.obstacle;
   if (e.plan().returns_to_service && obstacle.empty() &&
       EarliestReturnStep(e.r()) == ReturnStep::kNone)
     BeginReturn(e);
-  const ReturnStep step = EarliestReturnStep(e.r());
-  if (step == ReturnStep::kNone || step == ReturnStep::kRestored ||
-      (e.plan().StopsAll() && !obstacle.empty()))
-    return Flow::kProceed;
+  const auto is_open = [](ReturnStep step) {
+    return step != ReturnStep::kNone && step != ReturnStep::kRestored;
+  };
+  const ReturnStep earliest = EarliestReturnStep(e.r());
+  if (!is_open(earliest) || (e.plan().StopsAll() && !obstacle.empty())) return Flow::kProceed;
   for (int i = 0; i < e.members(); ++i) {
-    if (e.member(i).return_step != step || e.Busy(i)) continue;
+    const ReturnStep step = e.member(i).return_step;
+    if (!is_open(step) || (e.plan().StopsAll() && step != earliest) || e.Busy(i)) continue;
     if (step == ReturnStep::kStop && AwaitHookBeforeStop(e, i) == Flow::kWait) continue;
     if (NeedsObservation(e, i)) {
       e.Do(i, "may-return", ObserveWorld::ForGate());
