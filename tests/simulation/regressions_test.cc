@@ -425,5 +425,24 @@ TEST(Regression, APauseWhileOneNodeOfABatchHasFailedAndAnotherDoesNotJoin) {
     NodeHangs host=4)");
 }
 
+TEST(Regression, OneNodeOfABatchReturnsWhileTheHostOfAnotherIsLost) {
+  ExpectNoViolation(R"(
+    seed=101000038388 members=5 max_unavailable=2 restart homeless_replica search_replica
+    ControllerDiesBeforeCommit count=23
+    HostReboots host=1 at=10218 lasts=111295
+    NodeHangs host=1
+    NodeHangs host=3)");
+}
+
+TEST(Regression, ANodeThatAnotherControllerHasReturnedIsStillBootingAtTheResume) {
+  ExpectNoViolation(R"(
+    seed=101000021525 full_stop links
+    HostReboots at=50249 lasts=121171
+    AgentDiesBeforeWrite count=14
+    NodeCrashLoops host=1 at=2511
+    NodeKilled at=30135
+    RestoredBackup at=14152)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -110,12 +110,13 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
   if (node == nullptr && !runs && e.r().phase == Phase::kPaused && IsUnfinished(m)) {
     m.node.FoundDown();
   }
-  if (container && !runs && m.NewImageRan() && !e.plan().request.repair && service.node &&
+  const bool serves = node != nullptr && runs;
+  if (container && !serves && m.NewImageRan() && !e.plan().request.repair && service.node &&
       e.plan().ChangesVersion() && service.node->version == e.plan().from_version &&
       HasOldImage(planned, *container)) {
     NoteOldData(e, i, *container, /*serves=*/false);
   }
-  if (node == nullptr || !runs) return;
+  if (!serves) return;
   m.node.FoundRunning();
   const bool old_image = container->image != planned.to_image || HasOldImage(planned, *container);
   if (m.NewImageRan() && e.plan().ChangesVersion() && old_image &&
