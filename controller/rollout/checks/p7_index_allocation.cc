@@ -47,6 +47,9 @@ class Copies {
       : index_(index), most_(MostPerNode(index)) {
     AllocationSettings of_cluster = cluster.transient_settings;
     of_cluster.insert(cluster.persistent_settings.begin(), cluster.persistent_settings.end());
+    // The rollout lifts it when the node is back.
+    std::erase_if(of_cluster,
+                  [](const auto& one) { return IsRolloutExclusion(one.first, one.second); });
     for (const NodeView& node : cluster.nodes) {
       if (!HoldsSuch(node)) continue;
       if (FiltersAllow(of_cluster, kOfCluster, node) &&
