@@ -31,6 +31,8 @@
 namespace drover::rollout {
 namespace {
 
+constexpr char kSecondPassMark[] = "second/";
+
 struct VerdictEffect {
   Engine& e;
   StopGate& gate;
@@ -55,8 +57,9 @@ struct VerdictEffect {
     const std::string recovered = std::to_string(recovery.bytes_done) + "/" +
                                   std::to_string(recovery.files_done) + "/" +
                                   std::to_string(recovery.translog_done);
-    const std::string mark =
-        why + std::to_string(wait.reasons.size()) + "/" + (wait.for_recovery ? recovered : "");
+    const std::string mark = (gate.first_pass ? "" : kSecondPassMark) + why +
+                             std::to_string(wait.reasons.size()) + "/" +
+                             (wait.for_recovery ? recovered : "");
     const bool allocates = wait.for_recovery && gate.first_pass && !e.plan().StopsAll();
     if (allocates && MayRecoverIfAsked(cluster) && BeginsCopiesAnew(e, mark, cluster)) return;
     const std::string explanation = wait.for_recovery ? ExplainUnassigned(e, cluster) : "";
@@ -249,7 +252,11 @@ void OnGate(Engine& e, const World& world, bool first_pass) {
       !std::ranges::all_of(kLastRules, passes)) {
     return;
   }
-  e.r().progress_at.reset();
+  // A wait that only the second pass finds goes on through each first one.
+  if (!first_pass || !e.r().progress_mark.starts_with(kSecondPassMark)) {
+    e.r().progress_at.reset();
+    e.r().progress_mark.clear();
+  }
   e.r().rolling.rerouted = false;
   const MemberStep next = first_pass ? e.steps().after_first_pass : MemberStep::kStop;
   if (next == MemberStep::kStop) {

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/checks/checks.h"
 #include "tests/unit/rollout/harness.h"
 
@@ -66,6 +67,29 @@ TEST(RepeatedChecksTest, ItPausesAfterTheLimitAlthoughOtherShardsRecover) {
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_THAT(h.rollout().reason, HasSubstr("index import has no replica"));
   EXPECT_EQ(h.most_down, 0U);
+}
+
+TEST(RepeatedChecksTest, ItPausesAfterTheLimitIfOnlyTheSecondPassBlocks) {
+  Harness h = AfterTheChecks();
+  h.after_step = [&h](const Rollout&) {
+    h.world.cluster.snapshot_running = h.state("os-2").step == MemberStep::kFlush;
+  };
+  const Time until = h.now() + 2 * HealthySpec().rules.recover_stall;
+  h.Run([&] { return h.now() > until; });
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("a snapshot is running"));
+}
+
+TEST(RepeatedChecksTest, TheRolloutsOwnExclusionOfANodeBlocksNoFilteredIndex) {
+  Harness h = AfterTheChecks();
+  AddIndex(h.world, "pinned", {"id-2", "id-3"}).settings = {
+      {"index.routing.allocation.exclude._name", "os-1"}};
+  bool was_excluded = false;
+  h.after_step = [&](const Rollout&) {
+    was_excluded = was_excluded || h.world.cluster.persistent_settings.contains(kExcludedNodes);
+  };
+  ExpectSuccess(h);
+  EXPECT_TRUE(was_excluded);
 }
 
 TEST(RepeatedChecksTest, AWaiverCoversTheIndexesOfItsPlanAndTheirRollovers) {
