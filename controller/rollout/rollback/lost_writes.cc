@@ -30,6 +30,10 @@ bool IsUncounted(const IndexView& index) {
   return !index.operations && !IsHousekeepingIndex(index.name);
 }
 
+bool WasUncounted(const OperationCounts& at_stop, const IndexView& index) {
+  return at_stop.contains(kUncountedIndexes + OperationsKey(index));
+}
+
 // By index name, for those that have changed.
 OperationCounts WritesByIndex(OperationCounts at_stop, const ClusterObservation& cluster) {
   OperationCounts writes;
@@ -37,7 +41,8 @@ OperationCounts WritesByIndex(OperationCounts at_stop, const ClusterObservation&
     const auto before = FindIndex(at_stop, index);
     const uint64_t now = index.operations.value_or(0);
     if (before == at_stop.end()) {
-      if (CountsAsWritten(index)) writes[index.name] = std::max<uint64_t>(1, now);
+      if (CountsAsWritten(index) && !WasUncounted(at_stop, index))
+        writes[index.name] = std::max<uint64_t>(1, now);
       continue;
     }
     if (now != before->second) writes[index.name] = now > before->second ? now - before->second : 1;
@@ -66,12 +71,12 @@ std::vector<std::string> ChangedObjects(const OperationCounts& at_stop, const st
   return changed;
 }
 
-// Those that were open, or did not exist, at the stop.
-std::vector<std::string> NewlyUncountedIndexes(const OperationCounts& at_stop,
-                                               const ClusterObservation& cluster) {
+// Those that have a count only now, or only at the stop, or are new and have none.
+std::vector<std::string> PartlyCountedIndexes(const OperationCounts& at_stop,
+                                              const ClusterObservation& cluster) {
   std::vector<std::string> names;
   for (const IndexView& index : cluster.indices) {
-    if (IsUncounted(index) && !at_stop.contains(kUncountedIndexes + OperationsKey(index)) &&
+    if (IsUncounted(index) != WasUncounted(at_stop, index) &&
         (at_stop.contains(kUncountedIndexes) || FindIndex(at_stop, index) != at_stop.end()))
       names.push_back(index.name);
   }
@@ -148,7 +153,7 @@ std::optional<LostWrites> FindLostWrites(const OperationCounts& at_stop,
   }
   if (!of_system.empty())
     details.push_back(Join(of_system, kMostNamedIndexes) + ", by a client or a plugin");
-  if (const auto uncounted = NewlyUncountedIndexes(at_stop, cluster); !uncounted.empty()) {
+  if (const auto uncounted = PartlyCountedIndexes(at_stop, cluster); !uncounted.empty()) {
     for (const std::string& index : uncounted) writes.emplace(index, 1);
     lost.is_lower_bound = true;
     details.push_back("what was written to the closed or red index " +

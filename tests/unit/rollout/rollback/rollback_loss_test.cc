@@ -351,6 +351,13 @@ TEST(LossTest, ANewIndexThatIsClosedOrRedIsALossOfUnknownSize) {
     EXPECT_EQ(lost.CountInWords(), "at least 1 operation");
     EXPECT_THAT(lost.details, HasSubstr("closed or red index today"));
   }
+  // The history of an index that was closed at the stop is no write since then.
+  cluster.indices.resize(2);
+  cluster.indices[1].open = true;
+  cluster.indices[1].operations = 600;
+  const LostWrites lost = FindLostWrites(at_stop, cluster).value_or(LostWrites());
+  EXPECT_EQ(lost.CountInWords(), "at least 1 operation");
+  EXPECT_THAT(lost.details, HasSubstr("closed or red index archive"));
 }
 
 }  // namespace
