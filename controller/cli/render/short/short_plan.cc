@@ -104,8 +104,10 @@ std::string OrderOfStops(const v1::Plan& plan, const View& view) {
 
 std::string FleetBackupInWords(const v1::Plan& plan) {
   if (plan.snapshot().empty()) return plan.backup();
-  return "a snapshot in repository " + plan.repository() +
-         (plan.has_snapshot_cost() ? "; " + CostText(plan.snapshot_cost()) : "");
+  std::string text = "a snapshot in repository " + plan.repository();
+  if (plan.has_snapshot_cost()) text += "; " + CostText(plan.snapshot_cost());
+  if (plan.volume_backups()) text += "; also the data volumes, on their hosts";
+  return plan.has_no_volume_backups() ? text + "; " + plan.no_volume_backups() : text;
 }
 
 // A rollback's loss has its own row.
