@@ -131,6 +131,7 @@ drover_room(drover_rollout
     repair/repair_plan.cc
     repair/repair_steps.cc repair/restored_backup.cc repair/serving_advice.cc
     rollback/current_nodes.cc
+    rollback/estimate.cc
     rollback/fresh_cluster.cc
     rollback/planned_loss.cc
     rollback/restore_check.cc

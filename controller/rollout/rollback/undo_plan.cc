@@ -18,10 +18,10 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/planning/snapshots/snapshot_cost.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/current_nodes.h"
+#include "controller/rollout/rollback/estimate.h"
 #include "controller/rollout/rollback/planned_loss.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_files.h"
@@ -278,25 +278,6 @@ void FollowOwner(const ClusterObservation& cluster, Undo* undo) {
   });
 }
 
-// A host runs one temporary node at a time. One that has left other nodes starts twice.
-int TemporaryStarts(const Plan& plan) {
-  int64_t most = 0;
-  for (const PlannedMember& one : plan.members)
-    most = std::max(most, std::ranges::count(plan.members, one.host, &PlannedMember::host));
-  return plan.members.size() == 1 ? 1 : 2 * static_cast<int>(most);
-}
-
-void Expect(const Rollout& undone, const History& history, Plan* plan) {
-  const Millis member = history.rollouts > 0 ? history.member : Millis(15'000);
-  plan->expected = member * plan->batches;
-  // A copy comes back as fast as it was made, and closed nodes start twice.
-  if (plan->request.tier == 2 || PlansClosedStart(*plan)) plan->expected += member;
-  if (plan->undo->CopiesWrites()) plan->expected += member * TemporaryStarts(*plan);
-  if (plan->request.tier == 3) plan->expected += ExpectedRestoreTime(*undone.plan);
-  plan->expected_from = history.rollouts > 0 ? "earlier rollouts of this cluster: a guess"
-                                             : "no rollout of this cluster yet: a guess";
-}
-
 }  // namespace
 
 std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
@@ -445,8 +426,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   if (plan.undo->KeepsWrites())
     PlanCopy(world, request.tier == 2 && undone.backups.outdated(), &plan);
   plan.checks = RunUndoChecks(plan, world);
-  Expect(undone, history, &plan);
-  if (plan.undo->CopiesWrites()) plan.expected += ExpectedCopyTime(plan, world);
+  EstimateRollback(undone, history, world, &plan);
   return plan;
 }
 
