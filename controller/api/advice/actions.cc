@@ -106,6 +106,16 @@ bool RecommendsRollback(const Rollout& rollout, bool rebuilds) {
   });
 }
 
+// One that has finished another upgrade can go back only by the backup of that.
+void AddRollback(const Rollout& rollout, const rollout::UpgradeHistory* history, Offer* offer) {
+  if (offer->CanRollBack()) return offer->RollBack();
+  if (!rollout.plan->mixed_versions || history == nullptr ||
+      !history->ChangesAfter(rollout.id.str()).empty())
+    return;
+  if (const Rollout* first = history->LastUpgrade())
+    offer->RollBack("Rolls back the whole upgrade.", first->id.str());
+}
+
 // The recommended action comes first.
 void AddPaused(const Rollout& rollout, Offer* offer) {
   const std::vector<const PlannedMember*> failed = FailedOf(rollout);
@@ -260,7 +270,7 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
       offer.Add(pb::ACTION_PURPOSE_INSPECT, "Shows the cluster as it is.",
                 "drover cluster show " + rollout.plan->spec.name);
       offer.Show();
-      if (rollout.phase == Phase::kSucceeded && offer.CanRollBack()) offer.RollBack();
+      if (rollout.phase == Phase::kSucceeded) AddRollback(rollout, history, &offer);
       offer.Revert();
       if (rollout.writes.CanKeepMore()) {
         offer.Add(pb::ACTION_PURPOSE_KEEP_WRITES, "Copies the writes that it has set aside.",
