@@ -1,5 +1,6 @@
 """The form and length of the manual's guides, and the tests behind its table of what a rollback keeps."""
 
+import ast
 import re
 import unittest
 from pathlib import Path
@@ -20,10 +21,26 @@ KEPT = {
     "Monitors": ("unit/rollout/rollback/changed_objects_test.cc", "WhatIsNotCopiedIsALossButHousekeepingIsNone"),
     "Alerts": ("unit/api/kept_objects_test.cc", "WhatPluginsWriteStaysAsInTheBackup"),
 }
+SCREENS = ("lab/single_host_test.py", "test_an_upgrade_and_a_rollback_print_what_the_manual_shows")
+README = ("packages/host_add_test.py", "test_the_readmes_commands_upgrade_a_cluster_under_load")
+TYPED_ELSEWHERE = {
+    "sudo drover upgrade . --to 2.19.4": SCREENS,
+    "sudo drover rollback .": SCREENS,
+    "sudo drover upgrade search --to 2.19 --dry-run": README,
+    "sudo drover upgrade search --to 2.19": README,
+    "drover upgrade search --from-files --to 2.19.4": ("lab/serving_test.py", "test_built_image_with_a_plugin"),
+}
 
 
 def read(path):
     return path.read_text(encoding="utf-8")
+
+
+def unmarked_commands(page):
+    """A comment before a block names the test that runs it."""
+    blocks = re.findall(r"(?ms)^(<!--[^\n]*\n)?```(\w*)\n(.*?)^```", read(page))
+    text = "".join(block for marker, language, block in blocks if not marker and not language).replace("\\\n", "")
+    return [" ".join(line.split()) for line in re.findall(r"(?m)^(?:\$ )?((?:sudo )?(?:drover|systemctl) [^#\n]*)", text)]
 
 
 def guides():
@@ -48,6 +65,13 @@ class GuideFormTest(unittest.TestCase):
                 continue
             text = "".join(one for one in sections if "several hosts" not in one.splitlines()[0])
             self.assertEqual(FLEET_WORDS.findall(text), [], page.name)
+
+    def test_a_test_types_each_command(self):
+        source = ast.parse(read(ROOT / "tests/lab/guide_commands_test.py"))
+        typed = {node.value for node in ast.walk(source) if isinstance(node, ast.Constant)}
+        self.assertEqual({command for page in guides() for command in unmarked_commands(page)} - typed, set(TYPED_ELSEWHERE))
+        for file, name in TYPED_ELSEWHERE.values():
+            self.assertIn(f"def {name}(", read(ROOT / "tests" / file))
 
     def test_the_manual_stays_short(self):
         pages = [page for page in DOCS.rglob("*.md") if page.parent.name not in ("internals", "adr")]

@@ -191,6 +191,9 @@ class LongTest(StoryCase):
         self.assertIn("client_key", self.script("cat search.yaml"))
 
     def two_nights(self):
+        self.script(documented("project-timer"))
+        self.assertIn("upgrade /srv/search --to patch", CONTROL.sh("systemctl show -P ExecStart drover-patch@srv-search.service"))
+        CONTROL.sh("systemctl is-active drover-patch@srv-search.timer && systemctl disable --now drover-patch@srv-search.timer")
         self.script(documented("timer"))
         CONTROL.sh(SHORTER_WATCH)
         for age, version, status in ((timedelta(days=1), FIRST, 0), (timedelta(days=4), NEW, 0)):
