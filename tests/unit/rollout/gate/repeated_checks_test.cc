@@ -4,6 +4,7 @@
 
 #include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/windows.h"
 #include "tests/unit/rollout/harness.h"
 
 namespace drover::rollout::testing {
