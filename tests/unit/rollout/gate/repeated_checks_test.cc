@@ -73,7 +73,7 @@ TEST(RepeatedChecksTest, ItPausesAfterTheLimitAlthoughOtherShardsRecover) {
 TEST(RepeatedChecksTest, ItPausesAfterTheLimitIfOnlyTheSecondPassBlocks) {
   Harness h = AfterTheChecks();
   h.after_step = [&h](const Rollout&) {
-    h.world.cluster.snapshot_running = h.state("os-2").step == MemberStep::kFlush;
+    h.world.cluster.snapshot_running = h.state("os-3").step == MemberStep::kFlush;
   };
   const Time until = h.now() + 2 * HealthySpec().rules.recover_stall;
   h.Run([&] { return h.now() > until; });
@@ -87,7 +87,7 @@ TEST(RepeatedChecksTest, TheRolloutsOwnExclusionOfANodeBlocksNoFilteredIndex) {
       {"index.routing.allocation.exclude._name", "os-1"}};
   bool was_excluded = false;
   h.after_step = [&](const Rollout&) {
-    was_excluded = was_excluded || h.world.cluster.persistent_settings.contains(kExcludedNodes);
+    was_excluded = was_excluded || h.settings.contains(kExcludedNodes);
   };
   ExpectSuccess(h);
   EXPECT_TRUE(was_excluded);
