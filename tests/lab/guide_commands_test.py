@@ -134,6 +134,7 @@ class LongThreeHostsTest(Typing, HealthCase):
         hosts.compose(lost, NAME, "down", "--volumes")
         self.type("drover host revoke HOST", HOST=lost)
         self.type("drover host add --cluster NAME", "2 nodes")
+        self.type("drover rollout approve NAME")
         ending = self.type("drover upgrade NAME --to VERSION", f"Upgraded to {THREE}")
         self.assertIn("none is missing", ending)
 
