@@ -113,7 +113,7 @@ class LongOneNodeTest(Typing, ResticCase):
 
 class LongThreeHostsTest(Typing, HealthCase):
     def placeholders(self):
-        return {"NAME": NAME, " search": f" {NAME}", "VERSION": THREE, "TEXT": "test"}
+        return {"NAME": NAME, " search": f" {NAME}", "VERSION": THREE}
 
     def test_a_host_is_lost_in_a_major_upgrade(self):
         self.start(OLD, rules="min_healthy_time: 0s")
