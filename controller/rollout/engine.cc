@@ -1,5 +1,6 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/majors.h"
+#include "controller/rollout/gate/stop_clock.h"
 #include "controller/rollout/repair/repair_steps.h"
 
 #include <algorithm>
@@ -161,10 +162,14 @@ void Engine::Drop(int slot) {
 void Engine::Enter(Phase phase) {
   if (r().phase == phase) return;
   const std::string from = Name(r().phase);
+  const auto leads_to_gate = [](Phase one) {
+    return one == Phase::kSnapshotting || one == Phase::kRolling;
+  };
+  if (!leads_to_gate(r().phase) || !leads_to_gate(phase)) r().progress_at.reset();
+  EndWaitBeforeSecondPass(r());
   r().phase = phase;
   r().wait.reset();
   r().attempts = 0;
-  r().progress_at.reset();
   if (HasEnded(phase)) {
     r().ended_at = now_;
     std::erase_if(r().outstanding, [](const Outstanding& o) { return o.member != kHookSlot; });

@@ -11,6 +11,7 @@
 #include "common/base/words.h"
 #include "controller/model/watermark.h"
 #include "controller/rollout/full_restart/full_stop.h"
+#include "controller/rollout/gate/stop_clock.h"
 #include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -176,7 +177,7 @@ Flow AdvanceLinks(Engine& e) {
     links.attempts = kMostLinkAttempts;
   }
   if (!LinkOrders(e).empty()) return Flow::kWait;
-  e.r().progress_at.reset();
+  EndWaitBeforeSecondPass(e.r());
   ObserveWorld look = ObserveWorld::ForGate();
   look.with_routing = true;
   look.with_inventory = look.with_operations = links.stage != LinkStage::kLinking;

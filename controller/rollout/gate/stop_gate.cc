@@ -12,6 +12,7 @@
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/gate/repeated_checks.h"
+#include "controller/rollout/gate/stop_clock.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
@@ -30,8 +31,6 @@
 
 namespace drover::rollout {
 namespace {
-
-constexpr char kSecondPassMark[] = "second/";
 
 struct VerdictEffect {
   Engine& e;
@@ -252,11 +251,8 @@ void OnGate(Engine& e, const World& world, bool first_pass) {
       !std::ranges::all_of(kLastRules, passes)) {
     return;
   }
-  // A wait that only the second pass finds goes on through each first one.
-  if (!first_pass || !e.r().progress_mark.starts_with(kSecondPassMark)) {
-    e.r().progress_at.reset();
-    e.r().progress_mark.clear();
-  }
+  if (!first_pass) e.r().progress_mark.clear();
+  EndWaitBeforeSecondPass(e.r());
   e.r().rolling.rerouted = false;
   const MemberStep next = first_pass ? e.steps().after_first_pass : MemberStep::kStop;
   if (next == MemberStep::kStop) {

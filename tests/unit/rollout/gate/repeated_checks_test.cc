@@ -70,15 +70,18 @@ TEST(RepeatedChecksTest, ItPausesAfterTheLimitAlthoughOtherShardsRecover) {
   EXPECT_EQ(h.most_down, 0U);
 }
 
+// Before the first node, the backups are renewed several times meanwhile.
 TEST(RepeatedChecksTest, ItPausesAfterTheLimitIfOnlyTheSecondPassBlocks) {
-  Harness h = AfterTheChecks();
-  h.after_step = [&h](const Rollout&) {
-    h.world.cluster.snapshot_running = h.state("os-3").step == MemberStep::kFlush;
-  };
-  const Time until = h.now() + 2 * HealthySpec().rules.recover_stall;
-  h.Run([&] { return h.now() > until; });
-  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("a snapshot is running"));
+  for (const std::string node : {"os-2", "os-3"}) {
+    Harness h = AfterTheChecks();
+    h.after_step = [&](const Rollout&) {
+      h.world.cluster.snapshot_running = h.state(node).step == MemberStep::kFlush;
+    };
+    const Time until = h.now() + 2 * HealthySpec().rules.recover_stall;
+    h.Run([&] { return h.now() > until; });
+    EXPECT_EQ(h.rollout().phase, Phase::kPaused) << node;
+    EXPECT_THAT(h.rollout().reason, HasSubstr("a snapshot is running"));
+  }
 }
 
 TEST(RepeatedChecksTest, TheRolloutsOwnExclusionOfANodeBlocksNoFilteredIndex) {
