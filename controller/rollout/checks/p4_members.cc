@@ -19,7 +19,7 @@ Finding JudgeMixedVersions(const CheckInput& in, std::vector<std::string> versio
   if (finishes) {
     return Warn(evidence + "; the others are upgraded to " + newest,
                 "keep a backup from before the first node was upgraded: " + versions.front() +
-                    " may be unable to read a snapshot that is taken now");
+                    " may be unable to read one that is taken now");
   }
   const std::string finish = printed::Upgrade(in.spec.name, newest);
   if (!in.spec.snapshot.repository.empty())
