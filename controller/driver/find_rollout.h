@@ -43,8 +43,10 @@ StatusOr<std::optional<rollout::UnfinishedRestore>> FindUnfinishedRestore(
     store::RolloutStore& store, const std::string& cluster);
 
 // The rollout from which a history has to begin, to judge the commands that `rollout` offers.
+// Empty, for all of it, if it has finished another upgrade.
 inline std::string HistoryStartOf(const rollout::Rollout& rollout) {
   const rollout::Plan& plan = *rollout.plan;
+  if (plan.mixed_versions && !plan.undo) return "";
   const std::string& upgrade = plan.undo ? plan.undo->rollout : plan.last_upgrade;
   return upgrade.empty() ? rollout.id.str() : upgrade;
 }

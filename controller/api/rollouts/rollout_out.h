@@ -35,9 +35,8 @@ inline void ShowWithHistory(const jobs::Parts& parts, const Caller& caller,
     return ShowTo(caller, rollout, parts.clock->Now(), out);
   const std::string& cluster = rollout.plan->spec.name;
   const bool is_unfinished = HasStoppedShort(rollout) || rollout.plan->request.repair;
-  const bool needs_earlier = is_unfinished || rollout.plan->mixed_versions;
   const auto history = driver::LoadHistory(*parts.rollouts, cluster,
-                                           needs_earlier ? "" : driver::HistoryStartOf(rollout));
+                                           is_unfinished ? "" : driver::HistoryStartOf(rollout));
   ShowTo(caller, rollout, parts.clock->Now(), out, history.ok() ? &*history : nullptr);
   const auto spec = parts.coordinator->AppliedFile(cluster);
   if (!is_unfinished || !spec || spec->service || !history.ok() || history->rollouts().empty() ||
