@@ -7,7 +7,7 @@
 namespace drover::commands {
 namespace {
 
-constexpr int kReverted = 4, kRolledBack = 6, kProblems = 10;
+constexpr int kReverted = 4, kRolledBack = 6;
 
 bool IsAnyOf(const std::string& command, std::initializer_list<const char*> names) {
   return std::ranges::any_of(names, [&command](const std::string& name) {

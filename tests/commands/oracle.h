@@ -14,6 +14,8 @@
 
 namespace drover::commands {
 
+inline constexpr int kProblems = 10;  // an exit code
+
 bool IsRefusal(int exit);
 bool OnlyShows(const std::string& command);
 

@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int kMostCommands = 10;
-constexpr int kFailed = 4, kPaused = 5, kAborted = 7, kWithProblems = 10;
+constexpr int kFailed = 4, kPaused = 5, kAborted = 7;
 constexpr Millis kBootTime = 15s;
 // No advice can know of a crash that is yet to come.
 constexpr Millis kCrashTime = 90s;
@@ -320,7 +320,7 @@ void Owner::FollowAdvice() {
     if (oracle.HasChanged() || drover.rollout_ids().size() > rollouts ||
         drover.OpenRollout(site.name).has_value() != was_open) {
       // A repair that has started one node may be advised again for another that is stopped.
-      const bool may_repeat = (last_result.exit == 0 || last_result.exit == kWithProblems) &&
+      const bool may_repeat = (last_result.exit == 0 || last_result.exit == kProblems) &&
                               std::ranges::any_of(site.hosts, [](const SimHost& host) {
                                 return host.Container().state != "running";
                               });
