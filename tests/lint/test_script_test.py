@@ -174,6 +174,12 @@ class TestScriptTest(unittest.TestCase):
         self.plant("web_case", "web", f"touch in-lab; {wait_for('simulating')}")
         self.assertIn("Seeds failed", self.expect(".ci/run", 1, "6 passed, 1 failed, 0 skipped"))
 
+    def test_simulations_that_begin_beside_the_lab_run_once_and_to_their_end(self):
+        self.plant("Seeds", "simulation", f"mkdir simulating && {wait_for('browsing')}")
+        self.plant("Case", "lab", wait_for("simulating"))
+        self.plant("web_case", "web", "touch browsing")
+        self.expect(".ci/run", 0, "8 passed, 0 failed, 0 skipped")
+
     def test_no_images_are_built_where_no_engine_can_run(self):
         self.append("tests/lab/lab", "exit 77\n")
         self.expect("scripts/test", 0, "5 passed, 0 failed, 0 skipped")
