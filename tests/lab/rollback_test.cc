@@ -130,11 +130,11 @@ TEST_F(LongRollbackTest, TierThreeAfterItsEnd) {
   Call("PUT", "/_cluster/settings", R"({"persistent": {"cluster.max_shards_per_node": 500}})");
   EXPECT_THAT(Show(), HasSubstr("from the snapshot, a fresh cluster of 2.17.1"));
   EXPECT_THAT(
-      PlanOf({"--discard-writes"}),
+      PlanOf({"--tier", "3", "--discard-writes"}),
       AllOf(HasSubstr("from the snapshot (tier 3): loses what was written since"),
             HasSubstr("setting cluster.max_shards_per_node"), HasSubstr("registered read-only")));
   EXPECT_THAT(PlanOf({"--tier", "1"}), HasSubstr("every node has run the new image"));
-  EXPECT_THAT(RollBack({"--discard-writes"}), HasSubstr("ROLLED_BACK"));
+  EXPECT_THAT(RollBack({"--tier", "3", "--discard-writes"}), HasSubstr("ROLLED_BACK"));
   // The clients wrote before the snapshot alone: each of their documents is back.
   ExpectStreamAndClosedIndex();
   ExpectBack("2.17.1", 3);
