@@ -231,9 +231,13 @@ class OracleClient:
         self._fill(ARTICLES)
 
     def _roll_over(self) -> None:
+        """OpenSearch repeats a request whose cluster manager stops. With the condition, that does not roll over twice."""
+        while not any(map(all, self.indexes[self.backing[-1]].documents.values())):
+            self._write(STREAM, f"last-{next(self.numbers)}")
         while self._backing_indexes() == self.backing:
             try:
-                self._send("POST", f"/{STREAM}/_rollover")
+                self._send("POST", f"/{STREAM}/_refresh")
+                self._send("POST", f"/{STREAM}/_rollover", {"conditions": {"max_docs": 1}})
                 break
             except NoAnswer:
                 self._await_cluster()
