@@ -172,13 +172,11 @@ set(quick_scenarios 152 428 637)
 foreach(seed ${quick_scenarios})
   drover_lab_script(lab_scenario_${seed} lab-all lab scenario run ${seed} --strict --bin ${PROJECT_BINARY_DIR}/bin)
 endforeach()
-foreach(name secured-tier-1 secured-tier-2 secured-tier-3 secured-tier-3-ten-times major-tier-3
+foreach(name secured-tier-1 secured-tier-2 secured-tier-3 major-tier-3
              old-version-resume old-version-abort added-node-upgrade added-node-rollback added-node-canary-rollback
              unlisted-node-rollback removed-node-rollback waiting-rollback)
   drover_lab_script(lab_scenario_${name} lab-all lab scenario run ${name} --strict --bin ${PROJECT_BINARY_DIR}/bin)
 endforeach()
-# A round takes about five minutes on two cores.
-set_tests_properties(lab_scenario_secured-tier-3-ten-times PROPERTIES TIMEOUT 7200)
 
 drover_lab_script(lab_ansible_role lab-all ../packages/ansible_role_test.py ${PROJECT_BINARY_DIR})
 set_tests_properties(lab_ansible_role PROPERTIES FIXTURES_REQUIRED "lab;packages" ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR})

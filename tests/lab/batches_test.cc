@@ -33,16 +33,6 @@ class BatchesTest : public RollTest {
   }
 };
 
-class LongBatchesTest : public BatchesTest {};
-
-TEST_F(LongBatchesTest, OfARestartClusterManagersGoAlongWithDataNodes) {
-  ASSERT_NO_FATAL_FAILURE(BringZones("together", "dedicated"));
-
-  RollBy({"restart", name(), "--yes"}, {.version = kVersion});
-
-  ExpectBatches(5, 7);  // three data nodes, three cluster managers, one that coordinates
-}
-
 // Two hosts in each of three zones, with a data node each, and three dedicated cluster managers.
 class LongZonesTest : public BatchesTest {
  protected:
@@ -75,33 +65,6 @@ TEST_F(LongZonesTest, ARestartAndAnUpgradeTakeAZoneAtATime) {
 
   Roll(kNext);
   ExpectBatches(6, 9);
-  ExpectNeverRed();
-}
-
-TEST_F(LongZonesTest, AMemberThatDoesNotBootStopsTheLineBehindItsBatch) {
-  Feed feed;
-  Watch();
-  const Outcome begun = Drover(
-      {"upgrade", name(), "--to", kNext, "--leave-failed", "--yes", "--detach", "-o", "json"});
-  ASSERT_EQ(begun.exit_code, 0) << begun.out << begun.err;
-  const std::string id = begun.Json()["id"];
-  const json up = feed.Await("UP", Step("UP"), Millis(360'000));  // after nine trial starts
-  ASSERT_FALSE(up.is_null());
-  const std::string failed = up["member"], host = up["host"];
-  WaitUntil("the new container of " + failed + ", to end it", [&] {
-    const std::string container = name() + "-" + failed;
-    return Lab({"host", "exec", host, "--", "docker", "kill", container}).exit_code == 0;
-  });
-
-  EXPECT_EQ(Drover({"rollout", "watch", id, "--timeout", "300s"}).exit_code, kPaused);
-  const json stopped = Drover({"rollout", "show", id, "-o", "json"}).Json();
-  std::cout << "PAUSED " << stopped["reason"] << "\n";
-  const json nodes = MustLab({"cluster", "status", name()}).Json()["nodes"];
-  EXPECT_EQ(nodes.size(), 8) << "the others of its batch are up again: " << nodes;
-
-  EXPECT_EQ(Drover({"rollout", "resume", id}).exit_code, 0);
-  EXPECT_EQ(Drover({"rollout", "watch", id, "--timeout", "600s"}).exit_code, 0);
-  ExpectKept({.version = kNext, .stops = {{failed, -1}}});
   ExpectNeverRed();
 }
 

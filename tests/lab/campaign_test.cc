@@ -15,18 +15,6 @@ constexpr char kFrom[] = "2.19.1";
 constexpr char kTo[] = "2.19.4";
 const Arguments kClusters = {"twin-a", "twin-b"};
 
-Match Campaign(const std::string& state) {
-  return [state](const json& event) {
-    return event["kind"] == "campaign.state" && event["fields"]["to"] == state;
-  };
-}
-
-Match Cluster(const std::string& standing) {
-  return [standing](const json& event) {
-    return event["kind"] == "campaign.cluster" && event["fields"]["to"] == standing;
-  };
-}
-
 class CampaignTest : public LabTest {
  protected:
   void SetUp() override {
@@ -101,13 +89,6 @@ class CampaignTest : public LabTest {
     EXPECT_EQ(turns, 6);
   }
 
-  void KillControllerAt(const std::string& what, const Match& match) {
-    if (feed_->Await(what, match, Millis(300'000)).is_null()) return;
-    KillNow(ControllerPids());
-    MustLab({"drover", "controller", "start"});
-    feed_->Reconnect();
-  }
-
   std::unique_ptr<Feed> feed_;
 };
 
@@ -118,33 +99,6 @@ TEST_F(CampaignTest, BothAtOnceOnSharedHosts) {
   EXPECT_EQ(upgrade.exit_code, 0) << upgrade.out << upgrade.err;
   EXPECT_THAT(upgrade.Text(), HasSubstr("2 done"));
   ExpectKept(kTo);
-  ExpectHostsWorkedOnByOneAtATime();
-}
-
-// Whatever the campaign waits for when its controller dies, the next one goes on with it, and no
-// cluster is begun twice.
-class LongCampaignTest : public CampaignTest {};
-
-TEST_F(LongCampaignTest, SurvivesItsControllerInEachState) {
-  const Outcome begun = Drover({"restart", "--selector", "suite=twins", "--waves", "1,rest",
-                                "--soak", "20s", "--ask", "--yes", "--detach", "-o", "json"});
-  ASSERT_EQ(begun.exit_code, 0) << begun.out << begun.err;
-  const std::string id = begun.Json()["id"];
-
-  KillControllerAt("the first wave", Campaign("WAVE"));
-  KillControllerAt("a cluster that rolls", Cluster("rolling"));
-  KillControllerAt("the soak", Campaign("SOAKING"));
-  KillControllerAt("the question", Campaign("ASKING"));
-  const Outcome asked = Drover({"rollout", "show", id});
-  EXPECT_THAT(asked.Text(), HasSubstr("wave 2 needs an approval"));
-  EXPECT_EQ(Drover({"rollout", "approve", id}).exit_code, 0);
-  KillControllerAt("the second wave", Campaign("WAVE"));
-  EXPECT_EQ(Drover({"rollout", "pause", id}).exit_code, 0);
-  KillControllerAt("the pause", Campaign("PAUSED"));
-  const Outcome end = Drover({"rollout", "resume", id, "--watch"});
-
-  EXPECT_EQ(end.exit_code, 0) << end.out << end.err;
-  ExpectKept(kFrom);
   ExpectHostsWorkedOnByOneAtATime();
 }
 

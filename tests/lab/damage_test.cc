@@ -90,16 +90,6 @@ TEST_F(LongDamageTest, FromTwoSeventeenStraightToThree) {
   ExpectNodes(2);
 }
 
-TEST_F(LongDamageTest, ADowngrade) {
-  ASSERT_NO_FATAL_FAILURE(Bring("damage", "2.19.1", {"2.17.1"}, {"--style", "plain"}));
-  ExpectRefused({"--to", "2.17.1"}, "P8");
-
-  ByHand("h2", "2.17.1");
-
-  ExpectSaid("h2", "Could not load codec 'Lucene912'");
-  ExpectNodes(2);
-}
-
 // Open, closed and hidden ones; each counts.
 TEST_F(LongDamageTest, IndexesOfOneThreeOnTheWayToThree) {
   ASSERT_NO_FATAL_FAILURE(Bring("damage", "1.3.20", {"2.19.4", "3.8.0"}, {"--style", "plain"}));

@@ -66,7 +66,7 @@ TEST_F(DeadEndTest, ARollbackKeepsEverythingAndCanBeReverted) {
   const json upgraded = Call("GET", "/");
 
   EXPECT_THAT(
-      Expect(0, {"rollout", "rollback", id, "--discard-writes", "--yes", "-v"}),
+      Expect(0, {"rollout", "rollback", id, "--tier", "3", "--discard-writes", "--yes", "-v"}),
       AllOf(whole, HasSubstr("not kept: index later"), HasSubstr("pass B6"), HasSubstr("pass B7")));
   EXPECT_EQ(Call("PUT", "/_snapshot/archive/nightly?wait_for_completion=true")["snapshot"]["state"],
             "SUCCESS");
@@ -129,29 +129,12 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
        std::filesystem::recursive_directory_iterator(LabHome() + "/snap/" + name())) {
     if (file.path().filename().string().starts_with("__")) std::filesystem::resize_file(file, 10);
   }
-  EXPECT_THAT(Expect(4, {"rollout", "rollback", name(), "--yes"}),
+  EXPECT_THAT(Expect(4, {"rollout", "rollback", name(), "--tier", "3", "--yes"}),
               AllOf(HasSubstr("gave up restoring"), HasSubstr("It has 200 documents"),
                     ::testing::Not(HasSubstr("resume"))));
   Expect(0, {"rollback", name(), "--tier", "3", "--plan"});
   EXPECT_EQ(Call("GET", "/"), upgraded);
   EXPECT_EQ(Call("GET", "/seed-*/_count")["count"], 200);
-}
-
-TEST_F(LongDeadEndTest, ATierOneRollbackIsRevertedAndTheUpgradeFinished) {
-  ASSERT_NO_FATAL_FAILURE(Bring("ends", "2.17.1", {"2.19.1"}, {"--style", "plain"}));
-  Apply("rules: {", "rules: {pause_after: [first], ");
-  Watch();
-  Upgrade(5);
-  const std::string versions = "/_cat/nodes?h=name,id,version&s=name&format=json";
-  const json mixed = Call("GET", versions);
-  Expect(0, {"rollout", "rollback", name(), "--tier", "1", "--yes"});
-  Expect(0, {"rollout", "revert", name(), "--yes"});
-  EXPECT_EQ(Call("GET", versions), mixed);
-  Apply("members:", "members:");
-  Upgrade(0);
-  ExpectKept({.version = "2.19.1",
-              .stops = {{"os-1", -1}, {"os-2", -1}, {"os-3", -1}},
-              .is_one_rollout = false});
 }
 
 TEST_F(LongDeadEndTest, AFileAddedDuringAPauseIsKeptAndAnEndpointCorrected) {

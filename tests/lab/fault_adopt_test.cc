@@ -46,18 +46,11 @@ TEST_F(LongAdoptTest, AnotherControllerGoesOnFromTheSnapshot) {
 
   EXPECT_EQ(adopt.exit_code, 0) << adopt.out << adopt.err;
   EXPECT_THAT(adopt.Text(), HasSubstr("drover-"));
-  ExpectAllAtTheTarget();
-}
 
-// An upgrade that has ended is adopted once more: every member is where it is to be.
-TEST_F(LongAdoptTest, AnUpgradeThatHasEndedIsFoundDone) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
-  EXPECT_EQ(AwaitEnd(), 0);
+  // Once it has ended, a third controller finds nothing left to do.
   ASSERT_NO_FATAL_FAILURE(ReplaceController());
-
-  const Outcome adopt = Drover({"cluster", "adopt", kName, "--yes"});
-
-  EXPECT_EQ(adopt.exit_code, 0) << adopt.out << adopt.err;
+  const Outcome again = Drover({"cluster", "adopt", kName, "--yes"});
+  EXPECT_EQ(again.exit_code, 0) << again.out << again.err;
   ExpectAllAtTheTarget();
 }
 

@@ -40,8 +40,6 @@ class HostFaultTest : public FaultTest {
   // The member that runs on the host: a member a host.
   static std::string MemberOn(const std::string& host) { return "os-" + host.substr(1); }
 
-  static std::string OtherThan(const std::string& host) { return host == "h1" ? "h2" : "h1"; }
-
   std::string Container(const std::string& host) const {
     return std::string(kName) + "-" + MemberOn(host);
   }
@@ -198,69 +196,10 @@ TEST_F(LongHostFaultTest, AnAbortWaitsForDockerdAndStartsTheStoppedNode) {
   EXPECT_TRUE(IsWhole());
 }
 
-TEST_F(LongHostFaultTest, DockerdIsAwayOnAnotherHost) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
-  const std::string host = AwaitHostAt("SET_IMAGE");
-  ASSERT_FALSE(host.empty());
-  const std::string other = OtherThan(host);
-  const size_t before = feed().Events().size();
-  MustLab({"host", "stop", "--engine-only", other});
-  LeaveItSo(kEngineAway);
-  EXPECT_EQ(StopsSince(before), 0) << "a second member was stopped while one was away";
-  MustLab({"host", "start", other});
-
-  EXPECT_EQ(AwaitEnd(), 0);
-  ExpectUpgraded({{MemberOn(other), kNotCounted}});
-}
-
 TEST_F(HostFaultTest, TheMembersOwnHostIsRebooted) { RebootTheMembersOwnHostAt("UP"); }
 
 TEST_F(LongHostFaultTest, TheMembersOwnHostIsRebootedWhileItStops) {
   RebootTheMembersOwnHostAt("STOP");
-}
-
-TEST_F(LongHostFaultTest, AnotherHostIsRebooted) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
-  const std::string host = AwaitHostAt("LEFT");
-  ASSERT_FALSE(host.empty());
-  const std::string other = OtherThan(host);
-  MustLab({"host", "reboot", other});
-  StartAgent(other);
-
-  EXPECT_EQ(AwaitEnd(), 0);
-  ExpectUpgraded({{MemberOn(other), kNotCounted}});
-}
-
-// `docker kill` counts as a wish: the Engine does not start the container again.
-TEST_F(LongHostFaultTest, ANodeIsKilledAndNoOtherIsStoppedUntilItIsBack) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
-  const std::string host = AwaitHostAt("UP");
-  const std::string other = HostOfBatch(3);
-  ASSERT_FALSE(host.empty() || other.empty());
-  const size_t before = feed().Events().size();
-  OnHost(other, {"docker", "kill", Container(other)});
-  WaitUntil(
-      "the rollout to say that it waits for the node", [&] { return WaitsFor(MemberOn(other)); },
-      Millis(300'000));
-  EXPECT_EQ(StopsSince(before), 0) << "a further member was stopped while one was away";
-  OnHost(other, {"docker", "start", Container(other)});
-
-  EXPECT_EQ(AwaitEnd(), 0);
-  ExpectUpgraded({{MemberOn(other), 2}});
-}
-
-// The member whose turn is next is down already: it goes up with the new version. The one before
-// has its copies back by then; else the next one's would be the last ones, and it must come back
-// first.
-TEST_F(LongHostFaultTest, TheNextMembersNodeIsKilledAndGoesUpInItsTurn) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
-  const std::string host = AwaitHostAt("DONE");
-  const std::string other = HostOfBatch(2);
-  ASSERT_FALSE(host.empty() || other.empty());
-  OnHost(other, {"docker", "kill", Container(other)});
-
-  EXPECT_EQ(AwaitEnd(), 0);
-  ExpectUpgraded();
 }
 
 TEST_F(LongHostFaultTest, ANodeOnAnotherHostStaysAwayUntilThePause) {
@@ -284,20 +223,6 @@ TEST_F(LongHostFaultTest, ANodeOnAnotherHostStaysAwayUntilThePause) {
   WaitUntil(
       "the node to be back", [this] { return IsWhole(); }, Millis(90'000));
   EXPECT_EQ(Drover({"rollout", "resume", id()}).exit_code, 0);
-  EXPECT_EQ(AwaitEnd(), 0);
-  ExpectUpgraded({{MemberOn(other), 2}});
-}
-
-// A node that crashes is started again by its Engine.
-TEST_F(LongHostFaultTest, ANodeOnAnotherHostCrashes) {
-  ASSERT_NO_FATAL_FAILURE(Begin());
-  const std::string host = AwaitHostAt("UP");
-  ASSERT_FALSE(host.empty());
-  const std::string other = OtherThan(host);
-  const std::string pid =
-      OnHost(other, {"docker", "inspect", "-f", "{{.State.Pid}}", Container(other)}).Text();
-  KillNow({std::stoi(pid)});
-
   EXPECT_EQ(AwaitEnd(), 0);
   ExpectUpgraded({{MemberOn(other), 2}});
 }

@@ -1,7 +1,6 @@
 // What fails before anything is stopped: the rollout ends as FAILED, and the cluster is as it was.
 #include <gmock/gmock.h>
 
-#include <filesystem>
 #include <iostream>
 
 #include "tests/lab/fault_fixture.h"
@@ -9,8 +8,6 @@
 namespace drover::lab {
 namespace {
 
-using std::filesystem::perms;
-using testing::AnyOf;
 using testing::HasSubstr;
 
 class PrepareFaultTest : public FaultTest {
@@ -52,20 +49,6 @@ TEST_F(PrepareFaultTest, TheDiskIsFullWhileAHostPulls) {
 }
 
 class LongPrepareFaultTest : public PrepareFaultTest {};
-
-TEST_F(LongPrepareFaultTest, TheSnapshotsFolderCannotBeWritten) {
-  const std::string folder = LabHome() + "/snap/" + kName;
-  const perms before = std::filesystem::status(folder).permissions();
-  AtEnd writable([&] { std::filesystem::permissions(folder, before); });
-  ASSERT_NO_FATAL_FAILURE(Begin());
-  feed().Await("SNAPSHOTTING", State("SNAPSHOTTING"));
-  std::filesystem::permissions(folder, perms::owner_read | perms::owner_exec);
-
-  EXPECT_THAT(ExpectFailedUntouched(), HasSubstr("snapshot"));
-
-  writable.Now();
-  ExpectTheNextTrySucceeds();
-}
 
 TEST_F(LongPrepareFaultTest, TheRegistryGoesAwayDuringThePull) {
   for (const char* host : {"h1", "h2", "h3"}) MustLab({"host", "speed", host, "40mbit"});

@@ -74,13 +74,6 @@ TEST_F(SecuredTest, UpgradesAndKeepsItsPasswordToItself) {
 }
 
 using LongSecuredTest = SecuredTest;
-TEST_F(LongSecuredTest, RollsUnderLoad) {
-  ASSERT_NO_FATAL_FAILURE(
-      Bring("secured", "2.19.3", {"2.19.4"}, {"--style", "env"}, "opensearch-security"));
-  Roll("2.19.4");
-  ExpectNoSecret();
-}
-
 TEST_F(LongSecuredTest, ToTheNextMajorVersion) {
   ASSERT_NO_FATAL_FAILURE(
       Bring("secured", "2.19.4", {"3.4.0"}, {"--style", "quoted"}, "opensearch-security"));

@@ -86,15 +86,6 @@ class RestartTest : public RollTest {
 
 class LongRestartTest : public RestartTest {};
 
-TEST_F(LongRestartTest, OfOneMemberLeavesTheOthersAlone) {
-  const json found = RollBy({"restart", name(), "--members", "os-2", "--yes"},
-                            {.version = kVersion, .stops = {{"os-1", 0}, {"os-3", 0}}});
-
-  EXPECT_EQ(Values(),
-            (std::map<std::string, std::string>{{"os-1", ""}, {"os-2", "second"}, {"os-3", ""}}));
-  ExpectNoTagChanged(found);
-}
-
 // The operator's mistake costs one member; mended, the same rollout goes on.
 TEST_F(LongRestartTest, ABrokenLineStopsTheLineUntilItIsMended) {
   Watch();

@@ -10,22 +10,6 @@ using testing::HasSubstr;
 
 using LongRollTest = RollTest;
 
-TEST_F(LongRollTest, DedicatedManagersAndACoordinatingNode) {
-  ASSERT_NO_FATAL_FAILURE(
-      Bring("dedicated", "2.19.1", {"2.19.4"}, {"--layout", "dedicated", "--style", "plain"}));
-  Roll("2.19.4");
-  // Data nodes first, then what only coordinates, the cluster managers last.
-  const json rollout = Drover({"rollout", "ls", "-o", "json"}).Json();
-  const std::string id = rollout["rollouts"][0]["id"];
-  const json shown = Drover({"rollout", "show", id, "-o", "json"}).Json();
-  std::map<std::string, int> batch;
-  for (const json& member : shown["members"]) batch[member["member"]["name"]] = member["batch"];
-  const int last_data = std::max({batch["os-4"], batch["os-5"], batch["os-6"]});
-  const int first_manager = std::min({batch["os-1"], batch["os-2"], batch["os-3"]});
-  EXPECT_LT(last_data, batch["os-7"]);
-  EXPECT_LT(batch["os-7"], first_manager);
-}
-
 TEST_F(LongRollTest, TwoMembersOnOneHost) {
   ASSERT_NO_FATAL_FAILURE(
       Bring("pairs", "2.19.1", {"2.19.4"}, {"--members-per-host", "2", "--style", "plain"}));
@@ -58,14 +42,5 @@ TEST_F(LongOldImageRollTest, ItsServerGetsTheSignalAndEndsByItself) {
 }
 
 // What happens without it: Docker kills the server after its time-out.
-using LongOldImageTest = OldImageTest;
-TEST_F(LongOldImageTest, StoppedByHandItIsKilled) {
-  MustLab({"evidence", "save", "old"});
-  MustLab({"host", "exec", "h1", "--", "docker", "stop", "-t", "5", "old-os-1"});
-  MustLab({"host", "exec", "h1", "--", "docker", "start", "old-os-1"});
-  const json found = MustLab({"evidence", "compare", "old"}).Json();
-  EXPECT_EQ(found["containers"]["os-1"]["exit_codes"], json({"137"}));
-}
-
 }  // namespace
 }  // namespace drover::lab

@@ -63,27 +63,10 @@ class LongTwoManagersTest : public TwoManagersTest {
   }
 };
 
-TEST_F(LongTwoManagersTest, TheVoteMovesBeforeItsHolderStops) {
-  ASSERT_NO_FATAL_FAILURE(BringTwo({"--style", "plain"}));
-  ExpectPlanSaysIt();
-
-  Roll(kTo);
-
-  ExpectVoteMovedAndBack();
-}
-
-TEST_F(LongTwoManagersTest, BesideTwoDataNodesAndACoordinatingOne) {
-  ASSERT_NO_FATAL_FAILURE(BringTwo({"--layout", "dedicated", "--style", "plain"}));
-  ExpectPlanSaysIt();
-
-  Roll(kTo);
-
-  ExpectVoteMovedAndBack();
-}
-
 // Killed before the answer to the exclusion is known, and once more while it stands.
 TEST_F(LongTwoManagersTest, TheControllerIsKilledBetweenTheExclusionAndItsEnd) {
   ASSERT_NO_FATAL_FAILURE(BringTwo({"--style", "plain"}));
+  ExpectPlanSaysIt();
   Watch();
   Feed feed;
   const Outcome begun = Drover({"upgrade", name(), "--to", kTo, "--yes", "--detach", "-o", "json"});

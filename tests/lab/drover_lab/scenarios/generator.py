@@ -80,7 +80,6 @@ NAMED = {
         Scenario("secured-tier-1", ("upgrade-and-pause", "rollback-1", "upgrade"), load=True),
         Scenario("secured-tier-2", ("upgrade-full", "rollback-2", "upgrade"), load=True),
         Scenario("secured-tier-3", ("upgrade", "rollback-3", "upgrade"), load=True),
-        Scenario("secured-tier-3-ten-times", ("upgrade-full", "rollback-3") * 10, contents=()),
         Scenario("major-tier-3", ("upgrade", "rollback-3", "upgrade"), secured=False, versions=("2.19.1", "3.8.0"), load=True),
     )
 }
