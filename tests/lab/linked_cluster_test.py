@@ -98,6 +98,20 @@ class LinkedTest(LinkedCase):
         self.assertRegex(refusal, "--strategy full.*--strategy rolling")
         self.exact_round_trip(OLD, NEW, lambda: None, "--strategy", "rolling")
 
+    def test_discarded_writes(self):
+        """Nothing overwrites what a replica has beyond its primary, as the copy of the writes would."""
+        self.start(rules=QUICK)
+
+        def write():
+            for number in range(100):
+                self.spec.client.call("PUT", f"/seed-01/_doc/late-{number}", {})
+            self.spec.client.call("PUT", "/own-new", {"settings": {"number_of_shards": 3, "auto_expand_replicas": "0-1"}})
+
+        self.upgrade_with_a_gap(NEW, write)
+        self.assertIn(FROM_LINKS, self.drover("rollback", NAME, "--discard-writes", *ROLLBACK))
+        self.assert_replicas_equal_primaries()
+        self.assertEqual(self.spec.client.call("GET", "/own-new/_count")["count"], 0)
+
 
 class LongLinkedTest(LinkedCase):
     def test_secured(self):
@@ -122,20 +136,6 @@ class LongLinkedTest(LinkedCase):
         self.exact_round_trip(OLD, NEW, fail_a_primary)
         self.assertIn("a shard of seed-01 has started, moved or failed", drover.cli("events").stdout)
         self.assertEqual([len(self.backups(host)) for host in HOSTS], [1, 1, 1])
-
-    def test_discarded_writes(self):
-        """Nothing overwrites what a replica has beyond its primary."""
-        self.start(rules=QUICK)
-
-        def write():
-            for number in range(100):
-                self.spec.client.call("PUT", f"/seed-01/_doc/late-{number}", {})
-            self.spec.client.call("PUT", "/own-new", {"settings": {"number_of_shards": 3, "auto_expand_replicas": "0-1"}})
-
-        self.upgrade_with_a_gap(NEW, write)
-        self.assertIn(FROM_LINKS, self.drover("rollback", NAME, "--discard-writes", *ROLLBACK))
-        self.assert_replicas_equal_primaries()
-        self.assertEqual(self.spec.client.call("GET", "/own-new/_count")["count"], 0)
 
     def test_damage(self):
         self.start(rules=QUICK)
