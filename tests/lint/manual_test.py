@@ -63,7 +63,8 @@ class ManualTest(unittest.TestCase):
         self.assertTrue(shown)
         known = {(name, number) for name, result in recorded for number in NUMBER.findall(result)}
         known |= {(name, f"{float(f'{float(number):.2g}'):g}") for name, number in known}  # rounded to two digits
-        known |= {(name, f"{float(number) + 60:.0f}") for name, number in known if name == "roll"}  # with the default watch
+        [unwatched] = re.findall(r"`roll` \| Drover, seconds \| ([\d.]+)", read("docs/internals/benchmarks.md"))
+        known.add(("roll", f"{float(unwatched) + 60:.0f}"))  # with the default watch
         self.assertEqual({(name, number) for result, name in shown for number in NUMBER.findall(result)} - known, set())
 
     def test_each_alert_has_a_runbook(self) -> None:
