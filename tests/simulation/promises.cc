@@ -395,7 +395,11 @@ void Promises::CheckOrder(const rollout::Rollout& rollout) {
     // The order is that of the first stops. A node that has failed is tried again before the
     // others.
     if (goes && name == elected_ && !member.watch.retried_at) elected = name;
-    if (member.step == rollout::MemberStep::kPending && !member.skipped) left = name;
+    // A postponed node on the new version may have copies that only another new node can take.
+    const bool needs_new_nodes =
+        member.NewImageRan() && rollout.plan->members[i].batch < rollout.batch;
+    if (member.step == rollout::MemberStep::kPending && !member.skipped && !needs_new_nodes)
+      left = name;
   }
   if (elected.empty() || left.empty()) return;
   if (Exempt(Exemption::kOrderTwoControllers, two_controllers_)) return;
