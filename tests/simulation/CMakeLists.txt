@@ -25,7 +25,8 @@ target_link_libraries(drover_simulate PRIVATE drover_options drover_simulation
 # A case takes about 30 s. scripts/test runs them at the lowest priority, so one gets no core while the browser uses both.
 drover_test(drover_simulation_test simulation TIMEOUT 1800
   SOURCES campaigns_test.cc crash_points_test.cc external_files_test.cc found_test.cc hooks_test.cc
-    hosts_test.cc late_stop_test.cc owner_test.cc promises_test.cc regressions_takeover_test.cc regressions_test.cc
+    hosts_test.cc late_stop_test.cc owner_test.cc promises_test.cc
+    regressions_rollback_test.cc regressions_takeover_test.cc regressions_test.cc
     simulation_test.cc standbys_test.cc
   DEPENDS drover_simulation)
 target_compile_definitions(drover_simulation_test PRIVATE DROVER_SAMPLE_STEP=${sample_step})

@@ -13,13 +13,6 @@ TEST(Regression, AnElectionBetweenTheGateAndTheStop) {
     ElectionMoves at=34748)");
 }
 
-TEST(Regression, OneEmptyNodeRunsAloneBeforeARollbackIsResumed) {
-  ExpectNoViolation(R"(
-    seed=9800019444 undo=3
-    NodeNeverJoins host=2 at=2435
-    NodeCrashLoops at=6216)");
-}
-
 TEST(Regression, AnExternalFileOnAHostThatIsDownAtTheEnd) {
   ExpectNoViolation(R"(
     seed=5027202470 managers=1 companions=1 allocation_was_set via_agents shared external_files
@@ -40,12 +33,6 @@ TEST(Regression, AnAgentReturnsWhileAnAbortWaitsForItsHooks) {
     ControllerDiesBeforeAction count=49
     LinkDown host=2 at=29330 lasts=39489
     RepliesLost at=3412 lasts=12729)");
-}
-
-TEST(Regression, AnAbortWhileARollbackFromExternalFilesEmptiesAVolume) {
-  ExpectNoViolation(R"(
-    seed=5729027955 undo=1 pause_after_first external_files
-    Abort at=4242)");
 }
 
 TEST(Regression, AResumeAfterAReturnThatWasGivenUp) {
@@ -96,13 +83,6 @@ TEST(Regression, AnAbortNoticesTheNewVersionThatWasStartedByHand) {
     StartFails)");
 }
 
-TEST(Regression, ARollbackPlanAnnouncesALossWhileAHostCannotBeInspected) {
-  ExpectNoViolation(R"(
-    seed=4913000122 members=1 managers=1 full_stop no_repository owner
-    NodeRejectsOptions
-    HostReboots at=62760 lasts=132528)");
-}
-
 // The snapshot ends right after the takeover, before the last agent has connected.
 TEST(Regression, TheImageCheckWaitsForAgentsInTheNextPhaseToo) {
   ExpectNoViolation(R"(
@@ -150,22 +130,6 @@ TEST(Regression, AHookOfANodeThatIsFoundDownIsUndoneBeforeItRunsAgain) {
     WrongVersion host=1 at=20361
     HostReboots host=2 at=31106 lasts=32827
     lease Frozen at=35266 lasts=8587)");
-}
-
-TEST(Regression, AnAbortedRollbackNamesASharedFileThatItCannotRead) {
-  ExpectNoViolation(R"(
-    seed=110290 undo=1 pause_after_first shared no_repository controllers=3
-    MessagesDoubled at=10774 lasts=47483
-    IndexRed at=1235 lasts=6195
-    EngineDown host=1 at=40757 lasts=25237
-    WrongVersion host=1 at=17508
-    OtherVolume host=2 at=60194 lasts=73489
-    ElectionMoves at=67061
-    Abort at=21908
-    lease CommitLate trigger=commit count=20 at=52416 lasts=2655
-    lease CommitLate at=12617 lasts=13705
-    lease CutOff at=12617 lasts=14231
-    lease MachineLost at=20394 lasts=42508)");
 }
 
 TEST(Regression, AnAbortStartsANodeThatCannotReturnToItsOldImage) {
@@ -237,20 +201,10 @@ TEST(Regression, ARequestThatHasTimedOutIsNoObservation) {
     CallsLate at=3493 lasts=13104)");
 }
 
-TEST(Regression, ARollbackStartsTheNodeWithTheLastCopyAgain) {
-  ExpectNoViolation(R"(seed=6500043108 undo=1 pause_after_first allocation_was_set
-    HostReboots host=2 at=2520 lasts=24137
-    NodeKilled host=1 at=66044)");
-}
-
 TEST(Regression, AStopThatKeepsFailingIsNotRepeatedWithoutItsGate) {
   ExpectNoViolation(R"(seed=6700019900 restart hooks
     MessagesLate at=57087 lasts=32342
     EngineDown at=28834 lasts=33963)");
-}
-
-TEST(Regression, ARevertNamesAFileThatOtherNodesShare) {
-  ExpectNoViolation(R"(seed=4836 undo=1 revert pause_after_first shared)");
 }
 
 TEST(Regression, ArchivedSettingsAreClearedWhileTheClusterAnswers) {
@@ -303,12 +257,6 @@ TEST(Regression, NodesThatAnotherControllerHasReturnedGetNewBackups) {
     NodeFillsDisk host=2)");
 }
 
-TEST(Regression, AnAbortedRollbackStartsANodeThatCrashedJustBeforeItsStop) {
-  ExpectNoViolation(R"(seed=10200000561 undo=1 pause_after_first watches hooks
-    NodeKilled host=1 at=4787
-    Abort at=5502)");
-}
-
 TEST(Regression, AReturnDoesNotStopTheOnlyCopyOfANewIndex) {
   ExpectNoViolation(R"(seed=8500002088 restart no_repository clients
     CallsSlow at=32461 lasts=22631
@@ -338,25 +286,6 @@ TEST(Regression, AnAbortFinishesTheMoveOfANodesDataAndStartsIt) {
     ControllerDiesBeforeCommit count=19)");
 }
 
-TEST(Regression, NoRollbackIsOfferedIfTheNodeHasJoinedOnTheOldVersion) {
-  ExpectNoViolation(R"(seed=8500000744 clients
-    Abort at=47686
-    SecondController at=7441
-    NodeCrashLoops host=1 at=1757)");
-}
-
-TEST(Regression, NoRollbackIsOfferedIfOnlyTheClusterShowsTheOldVersion) {
-  ExpectNoViolation(R"(seed=10100002908 managers=2 allocation_was_set creates_indexes hooks
-    LinkDown host=2 at=32801 lasts=82692
-    RestoredBackup at=11326
-    NodeHangs host=2)");
-}
-
-TEST(Regression, ARevertThatBeginsDuringAnElectionKeepsTheSettings) {
-  ExpectNoViolation(R"(seed=7300011655 undo=1 revert pause_after_first allocation_was_set
-    ElectionMoves at=496)");
-}
-
 TEST(Regression, AReturnThatTheClusterRefusedStaysImpossible) {
   ExpectNoViolation(R"(seed=7400011945 managers=2 companions=1 major shared
     NodeCrashLoops at=30636
@@ -381,40 +310,11 @@ TEST(Regression, AFailedNodeReturnsAlthoughItsBatchHasLostAHost) {
     NodeHangs host=4)");
 }
 
-TEST(Regression, AnAbortedRollbackNamesAFileThatItCouldNotRead) {
-  ExpectNoViolation(R"(seed=83300008524 undo=1 pause_after_first shared hooks
-    Pause at=1226
-    EngineDown host=2 at=52333 lasts=19105
-    Abort at=69995)");
-}
-
-TEST(Regression, AnAbortedRevertNamesASharedFileThatItCouldNotRead) {
-  ExpectNoViolation(R"(seed=92500004346 undo=1 revert pause_after_first shared watches
-    ControllerDies at=6030
-    EngineDown host=1 at=38516 lasts=15610
-    Abort at=35820)");
-}
-
 TEST(Regression, TheOperatorStartsANodeWhoseReturnARestoredControllerDoesNotKnow) {
   ExpectNoViolation(
       R"(seed=93600000537 members=5 max_unavailable=2 managers=1 companions=1 allocation_was_set
     NodeEndsAtBoot at=25300
     RestoredBackup at=25181)");
-}
-
-TEST(Regression, ARevertThatIsRefusedWhileTheNodesAreClosed) {
-  ExpectNoViolation(R"(
-    seed=7310924 members=5 max_unavailable=2 undo=2 allocation_was_set full_stop hooks
-    RepliesLost at=9720 lasts=10151
-    ComposeFails host=4 at=23390 lasts=108716)");
-}
-
-TEST(Regression, ARevertThatPausesWhileTheNodesAreClosed) {
-  ExpectNoViolation(R"(
-    seed=679 members=5 max_unavailable=2 undo=3 full_stop hooks
-    MessagesLate host=2 at=20255 lasts=47718
-    NodeEndsAtBoot host=4 at=5582
-    HostReboots at=37036 lasts=114879)");
 }
 
 TEST(Regression, APauseWhileOneNodeOfABatchHasFailedAndAnotherDoesNotJoin) {
@@ -442,6 +342,13 @@ TEST(Regression, ANodeThatAnotherControllerHasReturnedIsStillBootingAtTheResume)
     NodeCrashLoops host=1 at=2511
     NodeKilled at=30135
     RestoredBackup at=14152)");
+}
+
+TEST(Regression, TheElectedClusterManagerDoesNotWaitForANodeThatWaitsForIt) {
+  ExpectNoViolation(R"(
+    seed=8527180 managers=1 no_repository homeless_replica clients hooks
+    WrongVersion host=1 at=612
+    EngineDown at=57298 lasts=7919)");
 }
 
 }  // namespace

@@ -63,6 +63,18 @@ std::vector<int> ThoseThatMay(const Engine& e, const std::vector<int>& stopping,
   return MayStopNow(e, may, cluster).holds ? may : std::vector<int>();
 }
 
+// An old node cannot hold a replica of a primary on a new one. So new nodes that get another image
+// may have to wait until the next one is upgraded.
+bool NeedsMoreNewNodes(const Engine& e, const std::vector<int>& batch,
+                       const ClusterObservation& cluster) {
+  const auto is_new = [&](int i) {
+    const NodeView* node = NodeOf(e, i, cluster.nodes);
+    return node != nullptr && ParseVersion(node->version) > LowestVersion(cluster);
+  };
+  return !e.plan().undo && std::ranges::all_of(batch, is_new) &&
+         !MayStopNow(e, batch, cluster).holds;
+}
+
 // Each stop of the elected cluster manager costs an election: whoever that is by now goes last of
 // those that are left, and on its own.
 RuleVerdict ElectedGoesLast(const StopGate& gate) {
@@ -74,7 +86,11 @@ RuleVerdict ElectedGoesLast(const StopGate& gate) {
     return node != nullptr && node->id == cluster.manager_node_id;
   });
   if (elected == stopping.end() || AwaitsRetry(e.member(*elected))) return verdict::Pass{};
-  const std::vector<int> left = BatchesLeft(e);
+  std::vector<int> left = BatchesLeft(e);
+  // Those would hand the turn back.
+  std::erase_if(left, [&](int batch) {
+    return batch < e.r().batch && NeedsMoreNewNodes(e, MembersLeft(e, batch), cluster);
+  });
   std::vector<int> others = MembersLeft(e, e.r().batch);
   std::erase(others, *elected);
   // A drained host goes down as a whole.
@@ -95,18 +111,12 @@ RuleVerdict ElectedGoesLast(const StopGate& gate) {
   return reorder;
 }
 
-// An old node cannot hold a replica of a primary on a new one. So a new node that gets another
-// image may have to wait until the next one is upgraded.
 std::optional<verdict::Reorder> AfterNextBatch(const StopGate& gate) {
   const Engine& e = gate.e;
   const ClusterObservation& cluster = gate.world.cluster;
-  const auto is_new = [&](int i) {
-    const NodeView* node = NodeOf(e, i, cluster.nodes);
-    return node != nullptr && ParseVersion(node->version) > LowestVersion(cluster);
-  };
   const std::vector<int> left = BatchesLeft(e);
-  if (e.plan().undo || left.empty() || left.front() < e.r().batch || WaitsForAll(e, cluster) ||
-      !std::ranges::all_of(gate.batch, is_new) ||
+  if (left.empty() || left.front() < e.r().batch || WaitsForAll(e, cluster) ||
+      !NeedsMoreNewNodes(e, gate.batch, cluster) ||
       !MayStopNow(e, MembersLeft(e, left.front()), cluster).holds)
     return std::nullopt;
   const std::string next = NamesOf(e, MembersLeft(e, left.front()));
