@@ -57,7 +57,10 @@ def record(build: Path) -> None:
     table = read_table()
     failed = set()
     for part in test_report.parts(build):
-        ended = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime((build / f"junit-{part}.xml").stat().st_mtime))
+        report = (build / f"junit-{part}.xml").stat()
+        if not report.st_size:  # its run was interrupted
+            continue
+        ended = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(report.st_mtime))
         for case, result, seconds, commit in test_report.read(build, part):
             if result == "failed":
                 failed.add((case, commit))

@@ -97,6 +97,11 @@ class TestScriptTest(unittest.TestCase):
         self.expect("scripts/test --cases lab", 0, "2 passed, 0 failed, 0 skipped")
         self.assertEqual(self.passes(), {"lab-all.Passes": "new"})
 
+    def test_an_interrupted_run_does_not_keep_later_passes_from_the_table(self):
+        self.append("build/release/junit-serial-part-0.xml", "")
+        self.expect("scripts/test --cases lab", 1, "0 passed, 1 failed, 0 skipped")
+        self.assertEqual(self.passes(), {"lab-all.Passes": "new"})
+
     def test_a_planted_skip_fails_only_in_ci(self):
         self.plant("ByOutput", "unit", "echo SKIPPED")
         self.plant("ByStatus", "lab", "exit 77")
