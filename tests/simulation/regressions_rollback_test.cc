@@ -104,5 +104,13 @@ TEST(Regression, ARevertThatPausesWhileTheNodesAreClosed) {
     HostReboots at=37036 lasts=114879)");
 }
 
+TEST(Regression, ARestoredControllerPausesARollbackThatHasClosedTheNodes) {
+  ExpectNoViolation(R"(
+    seed=8528938 undo=2 allocation_was_set full_stop watches links
+    Pause at=19412
+    AgentDiesBeforeWrite host=2 count=5
+    RestoredBackup at=7903)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -134,7 +134,8 @@ void NoteOpenedNodes(Engine& e, const World& world) {
 }
 
 bool PausesForClosedNodes(Engine& e, const World& world) {
-  if (!e.plan().undo || e.r().after_restore != Phase::kAborted) return false;
+  const bool aborts = e.r().after_restore == Phase::kAborted;
+  if (!e.plan().undo || !(aborts || IsPausing(e.r()))) return false;
   std::vector<int> closed;
   for (int i = 0; i < e.members(); ++i) {
     const std::optional<ContainerView>* seen = SeenContainer(e.planned(i), world);
@@ -143,7 +144,7 @@ bool PausesForClosedNodes(Engine& e, const World& world) {
     e.member(i).closed = true;
     closed.push_back(i);
   }
-  if (closed.empty()) return false;
+  if (closed.empty() || !aborts) return false;
   e.r().resume_phase = Phase::kRolling;
   Pause(e, "it is not aborted, because another controller has continued it, and has closed " +
                NamesOf(e, closed));

@@ -39,7 +39,7 @@ const PlannedMember* FindLostMember(const Engine& e);
 // It pauses after a time.
 Flow AwaitAllAgents(Engine& e);
 void NoteOpenedNodes(Engine& e, const World& world);
-// At the end of an abort, which would leave them closed. True if so.
+// Notes the nodes that another controller has closed. True if it has turned an abort into a pause.
 bool PausesForClosedNodes(Engine& e, const World& world);
 // At a gate. `replaces`: the cluster still has the data that the rollback replaces.
 void DecideClosing(Engine& e, const World& world, bool replaces);
