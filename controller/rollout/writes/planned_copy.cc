@@ -7,6 +7,7 @@
 
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
+#include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/rollback/lost_writes.h"
 #include "controller/rollout/rollback/newer_data.h"
@@ -178,8 +179,13 @@ CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World&
   }
   if (!needs_all)
     return JudgeWrites(title, Warn(evidence, "the rollback goes on; the retained data keeps them"));
+  // The paused rollback does not know yet if the owner has started the newer version again.
+  const auto is_newer = [&plan](const NodeView& node) {
+    return ParseVersion(node.version) > ParseVersion(plan.Target());
+  };
   const bool can_resume = undo.attempt_has_served && last.plan->undo &&
-                          last.phase == Phase::kPaused && CheckRestoredData(last).ok();
+                          last.phase == Phase::kPaused && CheckRestoredData(last).ok() &&
+                          std::ranges::none_of(world.cluster.nodes, is_newer);
   Finding finding = Block(
       evidence,
       (can_resume ? "to keep them, finish the paused rollback: " + printed::Resume(last.id.str())
