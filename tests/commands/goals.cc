@@ -53,9 +53,9 @@ bool HasBackup(const Site& site) {
          std::ranges::any_of(site.cluster.Snapshots(), is_older);
 }
 
-bool IsChangedByHand(const Sequence& sequence) {
+bool HasStep(const Sequence& sequence, std::string_view start) {
   return std::ranges::any_of(sequence.steps,
-                             [](const Step& step) { return step.line.starts_with("up "); });
+                             [start](const Step& step) { return step.line.starts_with(start); });
 }
 
 // The output has to name it, and the world has to show it.
@@ -77,11 +77,12 @@ bool NeedsOwner(const Owner& owner, const Sequence& sequence) {
   }
   if (sequence.goal != "rollback") return false;
   // Between two attempts, only the owner can have let clients in.
-  if (says("between the attempts") && says("--accept-loss") && IsChangedByHand(sequence))
+  if (says("between the attempts") && says("--accept-loss") &&
+      (HasStep(sequence, "up ") || HasStep(sequence, "start ")))
     return true;
   // Older backups lack what the version in between has written.
   if ((says("Drover has not upgraded") || says("Drover did not upgrade")) &&
-      IsChangedByHand(sequence))
+      HasStep(sequence, "up "))
     return true;
   return (says("no backup") || says("there is no rollback")) && !HasBackup(owner.site);
 }
