@@ -128,7 +128,7 @@ TEST_F(LongRollbackTest, TierThreeAfterItsEnd) {
   id_ = Rollouts()[0].value("id", "");
   Call("PUT", "/seed-01/_doc/after-the-snapshot", "{\"n\": 1}");
   Call("PUT", "/_cluster/settings", R"({"persistent": {"cluster.max_shards_per_node": 500}})");
-  EXPECT_THAT(Show(), HasSubstr("from the snapshot, a fresh cluster of 2.17.1"));
+  EXPECT_THAT(Show(), HasSubstr("from volume backups"));
   EXPECT_THAT(
       PlanOf({"--tier", "3", "--discard-writes"}),
       AllOf(HasSubstr("from the snapshot (tier 3): loses what was written since"),
