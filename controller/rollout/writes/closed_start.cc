@@ -297,7 +297,8 @@ void OnCopyProgressed(Engine& e, const CopyProgressed& progress) {
 
 void OnCopyEnded(Engine& e, const CopyEnded& ended) {
   if (!e.Take(ended.id)) return;
-  if (ended.is_open) {
+  // No later step opens the nodes, so another attempt would end the same way.
+  if (ended.is_open && e.r().phase != Phase::kFinishing) {
     e.r().writes.CopyFailed(ended.copy);
     return NoteOpening(e, kOwnSlot, "the cluster was opened to clients by somebody else");
   }
