@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "common/base/words.h"
+#include "controller/rollout/control.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/comparing.h"
