@@ -351,5 +351,12 @@ TEST(Regression, TheElectedClusterManagerDoesNotWaitForANodeThatWaitsForIt) {
     EngineDown at=57298 lasts=7919)");
 }
 
+TEST(Regression, ASuccessNamesAFileThatAnotherControllerHasSetBack) {
+  ExpectNoViolation(R"(
+    seed=8703782 managers=2 restart via_agents homeless_replica same_version watches links
+    ControllerDiesBeforeAction count=42
+    SecondController at=7055)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -247,7 +247,11 @@ void Simulation::CheckSuccess() {
       promises_.Violated("ended as SUCCEEDED and " + each->name() + " was not restarted");
     }
     // Another tool may change its file at any time.
-    if ((each->file_image() != wanted && !scenario_.external_files) || !runs) {
+    const bool is_set_back = promises_.Exempt(
+        Exemption::kFileTwoControllers,
+        Restored() && Mentions(OutcomeText(Active().rollout()),
+                               "the file of " + each->node() + " names " + each->file_image()));
+    if ((each->file_image() != wanted && !scenario_.external_files && !is_set_back) || !runs) {
       promises_.Violated("ended as SUCCEEDED and " + each->name() + " does not run " + wanted);
     }
   }

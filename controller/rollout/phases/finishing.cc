@@ -147,6 +147,19 @@ void AddFileDowngrades(Engine& e, const World& world) {
   }
 }
 
+// Another build of the same version, which AddFileDowngrades does not name.
+void AddFilesSetBack(Engine& e, const World& world) {
+  if (!e.plan().EditsFiles() || e.plan().ChangesVersion()) return;
+  for (const PlannedMember& node : e.plan().members) {
+    const ServiceView* service = world.Service(node.host, node.project, node.service);
+    if (service == nullptr || !service->container || node.from_image == node.to_image ||
+        service->image != node.from_image || service->container->image != node.to_image)
+      continue;
+    e.r().outcome.push_back("the file of " + node.name + " names " + node.from_image + " again; " +
+                            FileDowngradeRemedy(*service));
+  }
+}
+
 void AddMembershipChanges(Engine& e, const World& world) {
   const MembershipChanges& changes = e.r().membership;
   if (!changes.removed_nodes.empty()) {
@@ -226,6 +239,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   AddBackupsInVolumes(e);
   AddFilesToCommit(e);
   AddFileDowngrades(e, world);
+  AddFilesSetBack(e, world);
   e.steps().report(e, world);
   AddRestoredState(e, world.cluster);
   e.r().outcome.append_range(earlier);
