@@ -43,8 +43,10 @@ bool RestoresOlderVersion(const Rollout& restore, const Rollout& upgrade) {
 
 // Such a repair has backups of only some nodes, so a rollback uses the upgrade's backup.
 bool ReplacesFailedPatch(const Rollout& repair, const Rollout& upgrade) {
+  const std::string& oldest = repair.plan->from_version;
   return repair.plan->request.repair && !HasRollback(repair) &&
-         upgrade.phase != Phase::kSucceeded && repair.plan->from_version == upgrade.plan->Target();
+         upgrade.phase != Phase::kSucceeded &&
+         (oldest == upgrade.plan->from_version || oldest == upgrade.plan->Target());
 }
 
 // A repair of some nodes changes their version only to follow the others.
