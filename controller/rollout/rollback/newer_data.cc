@@ -7,6 +7,13 @@
 
 namespace drover::rollout {
 
+bool IsUpgradedAgain(const Rollout& rollback, size_t member, const std::optional<Version>& seen) {
+  const Plan& plan = *rollback.plan;
+  const MemberState& node = rollback.members[member];
+  return HasNewerData(node) || (plan.undo && !plan.Reverts() && !node.aside.empty() &&
+                                seen > ParseVersion(plan.TargetOf(plan.members[member])));
+}
+
 Status CheckRestoredData(const Rollout& rollout) {
   const Plan& plan = *rollout.plan;
   const auto node = std::ranges::find_if(rollout.members, HasNewerData);

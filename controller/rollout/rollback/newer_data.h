@@ -3,7 +3,11 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_NEWER_DATA_H_
 #define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_NEWER_DATA_H_
 
+#include <cstddef>
+#include <optional>
+
 #include "common/base/status.h"
+#include "controller/model/version.h"
 #include "controller/rollout/rollout.h"
 
 namespace drover::rollout {
@@ -15,6 +19,10 @@ inline bool HasNewerData(const MemberState& node) {
 inline bool NeedsTargetImage(const MemberState& node) {
   return node.NewImageRan() && !HasNewerData(node);
 }
+
+// Whether a newer version has opened the data that the rollback has put in place. It learns that
+// only when it tries to start the node, so `seen` is the version that was observed there since.
+bool IsUpgradedAgain(const Rollout& rollback, size_t member, const std::optional<Version>& seen);
 
 // Fails if a node has such data, and names the ways out.
 Status CheckRestoredData(const Rollout& rollout);

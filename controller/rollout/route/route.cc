@@ -9,7 +9,6 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/node/evidence.h"
-#include "controller/rollout/rollback/newer_data.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/route/advice.h"
 #include "controller/rollout/route/descriptions.h"
@@ -254,8 +253,7 @@ class Router {
              HasPlannedImages(node) && (!node.is_down || AwaitsRollout(node));
     };
     return open_->phase == Phase::kPaused && !Held() && !s_.lacks_snapshot &&
-           CheckRestoredData(*open_).ok() && !NeedsNewWaiver(*open_, request_) &&
-           std::ranges::all_of(s_.nodes, fits);
+           !NeedsNewWaiver(*open_, request_) && std::ranges::all_of(s_.nodes, fits);
   }
 
   [[nodiscard]] Route WithConsent(Route route) const {

@@ -8,6 +8,7 @@
 #include "controller/rollout/repair/diagnosis.h"
 #include "controller/rollout/returning/join_rules.h"
 #include "controller/rollout/rollback/choice.h"
+#include "controller/rollout/rollback/newer_data.h"
 
 namespace drover::rollout {
 namespace {
@@ -78,9 +79,7 @@ void AddProgress(const Rollout& open, NodeSituation* node) {
       continue;
     node->planned = &planned;
     node->progress = &open.members[i];
-    node->is_upgraded_again = open.plan->undo && !open.plan->Reverts() &&
-                              !node->progress->aside.empty() &&
-                              node->version > ParseVersion(open.plan->TargetOf(planned));
+    node->is_upgraded_again = IsUpgradedAgain(open, i, node->version);
   }
 }
 

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "common/base/printed_commands.h"
 #include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/match.h"
 #include "controller/rollout/rollback/lost_writes.h"
 #include "controller/rollout/rollback/newer_data.h"
 #include "controller/rollout/rollback/revert_plan.h"
@@ -179,13 +181,14 @@ CheckResult CheckCopy(const Plan& plan, const CopyPreview& preview, const World&
   }
   if (!needs_all)
     return JudgeWrites(title, Warn(evidence, "the rollback goes on; the retained data keeps them"));
-  // The paused rollback does not know yet if the owner has started the newer version again.
-  const auto is_newer = [&plan](const NodeView& node) {
-    return ParseVersion(node.version) > ParseVersion(plan.Target());
+  const auto is_upgraded_again = [&](size_t i) {
+    const NodeView* node =
+        NodeOf(last.plan->members[i], world.cluster.nodes, last.members[i].container);
+    return IsUpgradedAgain(last, i, node == nullptr ? std::nullopt : ParseVersion(node->version));
   };
-  const bool can_resume = undo.attempt_has_served && last.plan->undo &&
-                          last.phase == Phase::kPaused && CheckRestoredData(last).ok() &&
-                          std::ranges::none_of(world.cluster.nodes, is_newer);
+  const bool can_resume =
+      undo.attempt_has_served && last.plan->undo && last.phase == Phase::kPaused &&
+      std::ranges::none_of(std::views::iota(0UZ, last.members.size()), is_upgraded_again);
   Finding finding = Block(
       evidence,
       (can_resume ? "to keep them, finish the paused rollback: " + printed::Resume(last.id.str())
