@@ -23,7 +23,6 @@
 #include "controller/rollout/rollback/undo_validation.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/rollback/upgrade_history.h"
-#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::driver {
 namespace {
@@ -179,17 +178,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
                  : rollout::ChooseRollback(upgrades, id, wanted.tier, &seen,
                                            FindDeletedBackups(observer_, spec, upgrades, id)));
   const rollout::Rollout& undone = choice.upgrade;
-  if (choice.method == rollout::RollbackMethod::kNothingToReplace) {
-    // The old version runs, but only because a rollback has got that far.
-    const rollout::Rollout* last = newest.empty() ? nullptr : &newest.front();
-    if (last != nullptr && last->plan->undo && !last->plan->Reverts() && !HasEnded(last->phase) &&
-        rollout::OwesOpeningOrCopy(*last)) {
-      return FailedPrecondition("rollback " + last->id.str() +
-                                " has restored the backup, and has not finished. To continue it: " +
-                                printed::Rollback(cluster) + " --continue");
-    }
+  if (choice.method == rollout::RollbackMethod::kNothingToReplace)
     return rollout::UndoRequest(undone, 0, seen).status();
-  }
   if (id.empty() && wanted.tier > 1)
     return FailedPrecondition(rollout::NoBackupOfUpgradeByHand("these nodes"));
   rollout::PlanRequest& request = choice.request;

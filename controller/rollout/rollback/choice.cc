@@ -12,6 +12,7 @@
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_refusal.h"
 #include "controller/rollout/step.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -44,6 +45,25 @@ bool HasNothingToUndo(const Rollout& upgrade, const World* world) {
   });
 }
 
+// The previous version may run only because a rollback has got that far.
+Status CheckNoUnfinishedRollback(const UpgradeHistory& history, const std::string& id) {
+  const Rollout& newest = history.rollouts().front();
+  const std::string& cluster = newest.plan->spec.name;
+  if (newest.plan->undo && !newest.plan->Reverts() && !HasEnded(newest.phase) &&
+      OwesOpeningOrCopy(newest)) {
+    return FailedPrecondition("rollback " + newest.id.str() +
+                              " has restored the backup, and has not finished. To continue it: " +
+                              printed::Rollback(cluster) + " --continue");
+  }
+  const Rollout* last = history.LatestRollback();
+  if (last == nullptr || last->plan->undo->rollout != id || !HasEnded(last->phase) ||
+      !last->writes.AreUnkept())
+    return OkStatus();
+  return FailedPrecondition("rollback " + last->id.str() +
+                            " has restored the backup, but not the writes since. To merge them: " +
+                            printed::KeepWrites(cluster));
+}
+
 }  // namespace
 
 bool NeedsOnlyAbort(const Rollout& upgrade) {
@@ -70,15 +90,7 @@ StatusOr<RollbackChoice> ChooseRollback(const UpgradeHistory& history, const std
   };
   DROVER_RETURN_IF_ERROR(explained(CheckUndoable(upgrade)));
   if (tier == 0 && HasNothingToUndo(upgrade, world)) {
-    // The nodes were started on the data of a rollback that was closed.
-    if (const Rollout* last = history.LatestRollback();
-        last != nullptr && last->plan->undo->rollout == id && HasEnded(last->phase) &&
-        last->writes.AreUnkept()) {
-      return FailedPrecondition(
-          "rollback " + last->id.str() +
-          " has restored the backup, but not the writes since. To merge them: " +
-          printed::KeepWrites(upgrade.plan->spec.name));
-    }
+    DROVER_RETURN_IF_ERROR(CheckNoUnfinishedRollback(history, id));
     choice.method = RollbackMethod::kNothingToReplace;
   } else if (world == nullptr) {
     const std::optional<int> expected =
