@@ -65,14 +65,13 @@ std::vector<int> ThoseThatMay(const Engine& e, const std::vector<int>& stopping,
 
 // An old node cannot hold a replica of a primary on a new one. So new nodes that get another image
 // may have to wait until the next one is upgraded.
-bool NeedsMoreNewNodes(const Engine& e, const std::vector<int>& batch,
-                       const ClusterObservation& cluster) {
+bool IsAheadOfOthers(const Engine& e, const std::vector<int>& batch,
+                     const ClusterObservation& cluster) {
   const auto is_new = [&](int i) {
     const NodeView* node = NodeOf(e, i, cluster.nodes);
     return node != nullptr && ParseVersion(node->version) > LowestVersion(cluster);
   };
-  return !e.plan().undo && std::ranges::all_of(batch, is_new) &&
-         !MayStopNow(e, batch, cluster).holds;
+  return !e.plan().undo && std::ranges::all_of(batch, is_new);
 }
 
 // Each stop of the elected cluster manager costs an election: whoever that is by now goes last of
@@ -89,7 +88,9 @@ RuleVerdict ElectedGoesLast(const StopGate& gate) {
   std::vector<int> left = BatchesLeft(e);
   // Those would hand the turn back.
   std::erase_if(left, [&](int batch) {
-    return batch < e.r().batch && NeedsMoreNewNodes(e, MembersLeft(e, batch), cluster);
+    const std::vector<int> nodes = MembersLeft(e, batch);
+    return batch < e.r().batch && IsAheadOfOthers(e, nodes, cluster) &&
+           !MayStopNow(e, nodes, cluster).holds;
   });
   std::vector<int> others = MembersLeft(e, e.r().batch);
   std::erase(others, *elected);
@@ -116,7 +117,7 @@ std::optional<verdict::Reorder> AfterNextBatch(const StopGate& gate) {
   const ClusterObservation& cluster = gate.world.cluster;
   const std::vector<int> left = BatchesLeft(e);
   if (left.empty() || left.front() < e.r().batch || WaitsForAll(e, cluster) ||
-      !NeedsMoreNewNodes(e, gate.batch, cluster) ||
+      !IsAheadOfOthers(e, gate.batch, cluster) ||
       !MayStopNow(e, MembersLeft(e, left.front()), cluster).holds)
     return std::nullopt;
   const std::string next = NamesOf(e, MembersLeft(e, left.front()));
