@@ -298,7 +298,8 @@ void OnCopyProgressed(Engine& e, const CopyProgressed& progress) {
 
 void OnCopyEnded(Engine& e, const CopyEnded& ended) {
   if (!e.Take(ended.id)) return;
-  // No later step opens the nodes, so another attempt would end the same way.
+  // A rollback that has skipped all its nodes finishes without having opened them. It cannot tell
+  // whose data the open cluster has, so there the opening is an error of the merge.
   if (ended.is_open && e.r().phase != Phase::kFinishing) {
     e.r().writes.CopyFailed(ended.copy);
     return NoteOpening(e, kOwnSlot, "the cluster was opened to clients by somebody else");
