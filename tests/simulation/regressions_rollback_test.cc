@@ -104,6 +104,13 @@ TEST(Regression, ARevertThatPausesWhileTheNodesAreClosed) {
     HostReboots at=37036 lasts=114879)");
 }
 
+TEST(Regression, APausingRollbackStartsNoNewNodeBesideThoseOfAnotherController) {
+  ExpectNoViolation(R"(
+    seed=8807530 members=5 max_unavailable=2 undo=2 full_stop links
+    SecondController at=4943
+    OtherVolume at=28294 lasts=23421)");
+}
+
 TEST(Regression, ARestoredControllerPausesARollbackThatHasClosedTheNodes) {
   ExpectNoViolation(R"(
     seed=8528938 undo=2 allocation_was_set full_stop watches links

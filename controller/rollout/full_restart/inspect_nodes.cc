@@ -10,9 +10,7 @@
 namespace drover::rollout {
 namespace {
 
-bool UpgradesAllAtOnce(const Plan& plan) {
-  return plan.StopsAll() && plan.ChangesVersion() && !plan.undo;
-}
+bool ChangesAllAtOnce(const Plan& plan) { return plan.StopsAll() && plan.ChangesVersion(); }
 
 bool HadItsInspection(const MemberState& m) {
   return m.restoring.examined || m.restoring.awaited || !m.restoring.fate.empty() ||
@@ -22,7 +20,7 @@ bool HadItsInspection(const MemberState& m) {
 }  // namespace
 
 Flow InspectAllNodes(Engine& e) {
-  if (!UpgradesAllAtOnce(e.plan())) return Flow::kProceed;
+  if (!ChangesAllAtOnce(e.plan())) return Flow::kProceed;
   bool pending = false;
   for (int i = 0; i < e.members(); ++i) {
     const PlannedMember& planned = e.planned(i);
@@ -38,7 +36,7 @@ Flow InspectAllNodes(Engine& e) {
 }
 
 bool OnOtherNodeInspected(Engine& e, int i, const ContainerSeen& seen) {
-  if (!UpgradesAllAtOnce(e.plan()) || StartsAgain(e, e.member(i))) return false;
+  if (!ChangesAllAtOnce(e.plan()) || StartsAgain(e, e.member(i))) return false;
   e.member(i).restoring.examined = true;
   NoteNewImage(e, i, seen.container);
   return true;
@@ -46,7 +44,7 @@ bool OnOtherNodeInspected(Engine& e, int i, const ContainerSeen& seen) {
 
 void AskClusterAboutLostHosts(Engine& e, int i) {
   const auto is_lost = [&e](const PlannedMember& node) { return e.Lost(node.host); };
-  if (UpgradesAllAtOnce(e.plan()) && std::ranges::any_of(e.plan().members, is_lost)) {
+  if (ChangesAllAtOnce(e.plan()) && std::ranges::any_of(e.plan().members, is_lost)) {
     e.Do(i, "versions", ReadNodes{});
   }
 }

@@ -21,6 +21,7 @@
 #include "controller/rollout/rollback/newer_data.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/service/serving.h"
+#include "controller/rollout/writes/closed_start.h"
 
 namespace drover::rollout {
 namespace {
@@ -407,7 +408,8 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
 
 void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
-  if (!m.restoring.awaited) {  // the look before a start
+  if (!m.restoring.awaited) {              // the look before a start
+    NoteClosedNode(e, i, seen.container);  // a closed cluster may never answer the final check
     if (OnOtherNodeInspected(e, i, seen)) return;
     if (seen.engine_down) return RetryWhileEngineIsDown(e, i, seen.error, OverdueAt(e));
     if (WaitsFor(m.wait, WaitKind::kEngine)) m.wait.reset();

@@ -134,16 +134,21 @@ void NoteOpenedNodes(Engine& e, const World& world) {
   }
 }
 
+bool NoteClosedNode(Engine& e, int i, const std::optional<ContainerView>& container) {
+  if (!e.plan().undo || !container || !container->closed ||
+      container->started_at < e.r().started_at)
+    return false;
+  e.member(i).closed = true;
+  return true;
+}
+
 bool PausesForClosedNodes(Engine& e, const World& world) {
   const bool aborts = e.r().after_restore == Phase::kAborted;
   if (!e.plan().undo || !(aborts || IsPausing(e.r()))) return false;
   std::vector<int> closed;
   for (int i = 0; i < e.members(); ++i) {
     const std::optional<ContainerView>* seen = SeenContainer(e.planned(i), world);
-    if (seen == nullptr || !*seen || !(*seen)->closed || (*seen)->started_at < e.r().started_at)
-      continue;
-    e.member(i).closed = true;
-    closed.push_back(i);
+    if (seen != nullptr && NoteClosedNode(e, i, *seen)) closed.push_back(i);
   }
   if (closed.empty() || !aborts) return false;
   e.r().resume_phase = Phase::kRolling;

@@ -41,6 +41,8 @@ Flow AwaitAllAgents(Engine& e);
 void NoteOpenedNodes(Engine& e, const World& world);
 // Notes the nodes that another controller has closed. True if it has turned an abort into a pause.
 bool PausesForClosedNodes(Engine& e, const World& world);
+// The same for one inspected container. Whether it is closed.
+bool NoteClosedNode(Engine& e, int i, const std::optional<ContainerView>& container);
 // At a gate. `replaces`: the cluster still has the data that the rollback replaces.
 void DecideClosing(Engine& e, const World& world, bool replaces);
 // After a node's start.
