@@ -351,6 +351,15 @@ TEST(Regression, TheElectedClusterManagerDoesNotWaitForANodeThatWaitsForIt) {
     EngineDown at=57298 lasts=7919)");
 }
 
+TEST(Regression, ARestoredControllerLeavesANodeStoppedThatItFindsFailed) {
+  ExpectNoViolation(R"(
+    seed=8802233 members=5 shared links
+    SettingsRefused at=6363 lasts=28013
+    NodeJoinsAndLeaves host=1 at=7445
+    NodeCrashLoops host=2 at=37451
+    RestoredBackup at=34583)");
+}
+
 TEST(Regression, ASuccessNamesAFileThatAnotherControllerHasSetBack) {
   ExpectNoViolation(R"(
     seed=8703782 managers=2 restart via_agents homeless_replica same_version watches links

@@ -156,8 +156,8 @@ struct SimHost::Verbs {
     end.container_id = h.ContainerId();
     end.exit_code = 143;
     if (!h.running_) {
+      if (!h.stopped_by_verb_) h.stopped_at_ = h.schedule_.now();
       h.stopped_by_verb_ = true;  // the restart policy leaves it alone from now on
-      h.stopped_at_ = h.schedule_.now();
       ++h.life_;
       return end;
     }
