@@ -94,6 +94,7 @@ class LongTest(ServingCase):
         self.start(one, names=())
         wait_until("the election", lambda: "an election requires" in self.try_shell(*self.compose, "logs").stdout, 180, every=2)
         self.says(("status", "."), "no cluster manager")
+        wait_until("the time for a first election", lambda: "Nodes are starting" not in self.says(("repair", ".", "--plan")), 180, every=10)
         self.says(("repair", ".", "--plan"), *advice)
 
         self.start(one.replace('", "'.join(settings_of_two), SINGLE), names=())
@@ -174,6 +175,7 @@ class LongTest(ServingCase):
         write_file(self.directory / "other.yaml", f"services:\n  db: {{image: '{images.reference(OLD)}', profiles: [never]}}\n")
         self.compose += ["-f", "other.yaml", "-f", "compose.yaml"]
         build = f"    build: {{context: ., args: {{OPENSEARCH_VERSION: {OLD}}}}}\n"
+        self.try_shell("docker", "rmi", "shop:search")
         self.start(node("opensearch", "shop:search", SINGLE, more=build))
         self.seed()
         output = self.says(UPGRADE, "1 blocking", status=REFUSED)
@@ -198,7 +200,8 @@ class LongTest(ServingCase):
         self.shell(*self.compose, "build")
         self.says(("repair", ".", "--yes"), status=0)
         self.assert_cluster(NEW)
-        self.says(("rollback", ".", "--yes"), status=0)
+        self.says(("rollback", ".", "--yes"), "--accept-loss", status=REFUSED)
+        self.says(("rollback", ".", "--yes", "--accept-loss"), status=0)
         self.assert_cluster(OLD)
 
 
