@@ -1,6 +1,7 @@
 #include "controller/jobs/kept_writes/keep_plan.h"
 
 #include <algorithm>
+#include <set>
 
 #include "common/base/node_memory.h"
 #include "controller/driver/await_agent.h"
@@ -11,6 +12,7 @@
 #include "controller/jobs/kept_writes/shard_copy.h"
 #include "controller/model/agent_protocol.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/writes/closed_start.h"
 #include "controller/rollout/writes/unkept_history.h"
@@ -35,18 +37,25 @@ Status CheckHostForCopy(const std::string& name, const rollout::World& world) {
   return OkStatus();
 }
 
-// While the newer version runs, it knows its own changes.
-Status PreviewChanges(opensearch::RestClient& live, const rollout::WriteMarks& marks,
-                      std::vector<rollout::Loss>* losses) {
+// While the newer version runs, it knows its own changes. Clients create and delete indexes
+// meanwhile, so a shard without a started primary is a loss only in a red index.
+Status PreviewChanges(opensearch::RestClient& live, const rollout::ClusterObservation& cluster,
+                      const rollout::WriteMarks& marks, std::vector<rollout::Loss>* losses) {
+  std::set<std::string> red;
+  for (const rollout::ShardCopies& shard : rollout::CopiesIn(cluster)) {
+    if (shard.IsLost()) red.insert(shard.index);
+  }
   RetainedContents now;
   DROVER_ASSIGN_OR_RETURN(now.marks,
                           ReadWriteMarks(live, opensearch::Checkpoint::kLocal, &now.started));
   for (const auto& [name, changed] : ChooseShards(marks, {now})) {
     if (changed.is_system || changed.is_deleted) continue;
-    DROVER_ASSIGN_OR_RETURN(const IndexDefinition index, ReadDefinition(live, name));
-    if (opensearch::IsRollup(index.settings)) continue;
-    DROVER_ASSIGN_OR_RETURN(std::string why, WhyNotExact(live, WithoutObstacles(index)));
-    if (why.empty() && !changed.is_rewound) why = changed.gap;
+    const StatusOr<IndexDefinition> index = ReadDefinition(live, name);
+    if (index.status().code() == StatusCode::kNotFound) continue;
+    DROVER_RETURN_IF_ERROR(index.status());
+    if (opensearch::IsRollup(index->settings)) continue;
+    DROVER_ASSIGN_OR_RETURN(std::string why, WhyNotExact(live, WithoutObstacles(*index)));
+    if (why.empty() && !changed.is_rewound && red.contains(name)) why = changed.gap;
     if (why.empty()) continue;
     rollout::Loss& loss = losses->emplace_back(rollout::Loss{name, why});
     for (const ChangedShard& one : changed.shards) {
@@ -112,7 +121,8 @@ rollout::CopyPreview PreviewCopy(const Parts& parts, const rollout::Plan& plan,
     // The cluster may be one that an earlier attempt has filled.
     // What cannot be read now, the copy finds out.
     if (status.ok() && plan.undo->first_attempt.empty() && !LacksMarksOfVolumes(plan))
-      PreviewChanges(*live, plan.undo->expected.marks, &preview.losses).IgnoreError();
+      PreviewChanges(*live, world.cluster, plan.undo->expected.marks, &preview.losses)
+          .IgnoreError();
     if (status.code() == StatusCode::kUnavailable) status = OkStatus();  // nothing is known
   }
   if (!status.ok()) preview.obstacle = Message(status);

@@ -35,4 +35,5 @@ drover_test(api_test unit
     offers_test.cc
   DEPENDS drover_api drover_numbers drover_fleet drover_memory_store drover_web_bridge drover_world_builder)
 
-drover_test(kept_writes_test unit SOURCES failed_copy_test.cc fake_opensearch.cc kept_objects_test.cc kept_writes_property_test.cc kept_writes_test.cc DEPENDS drover_kept_writes)
+drover_test(kept_writes_test unit SOURCES copy_preview_test.cc failed_copy_test.cc fake_opensearch.cc kept_objects_test.cc
+  kept_writes_property_test.cc kept_writes_test.cc DEPENDS drover_kept_writes)
