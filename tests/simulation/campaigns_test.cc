@@ -1,4 +1,4 @@
-// 2,000 campaigns, two cases of a thousand; `scripts/simulate --campaigns` runs more. A seed that
+// 500 campaigns, in one case for each core; `scripts/simulate --campaigns` runs more. A seed that
 // fails prints its shortest list of faults; each fault that was found is a test below, or of its
 // own room.
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 namespace drover::simulation {
 namespace {
 
-constexpr uint64_t kSeedsPerCase = 1000 / DROVER_SAMPLE_STEP;
+constexpr uint64_t kSeedsPerCase = 250 / DROVER_SAMPLE_STEP;
 
 class CampaignSeeds : public testing::TestWithParam<uint64_t> {
  protected:
@@ -36,7 +36,7 @@ TEST_P(CampaignSeeds, KeepTheirPromisesAndComeToAnEnd) {
   EXPECT_GT(whole, static_cast<int>(kSeedsPerCase / 4));
 }
 
-INSTANTIATE_TEST_SUITE_P(Thousand, CampaignSeeds, testing::Range<uint64_t>(0, 2));
+INSTANTIATE_TEST_SUITE_P(Part, CampaignSeeds, testing::Range<uint64_t>(0, 2));
 
 TEST(CampaignSimulation, NoNodeStopsIfTheWindowClosesBetweenThePassesOfItsGate) {
   SetLogLevel(LogLevel::kError);

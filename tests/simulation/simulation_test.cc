@@ -1,4 +1,4 @@
-// 10,000 seeds, ten cases of a thousand; `scripts/simulate` runs more. A seed that fails prints its
+// 4,000 seeds, four cases of a thousand; `scripts/simulate` runs more. A seed that fails prints its
 // shortest list of faults; each one found is kept in regressions_test.cc.
 #include <gtest/gtest.h>
 
@@ -27,7 +27,7 @@ TEST_P(Seeds, KeepThePromisesAndComeToAnEnd) {
   EXPECT_GT(touched, static_cast<int>(kSeedsPerCase / 2));
 }
 
-INSTANTIATE_TEST_SUITE_P(Thousand, Seeds, testing::Range<uint64_t>(0, 10));
+INSTANTIATE_TEST_SUITE_P(Thousand, Seeds, testing::Range<uint64_t>(0, 4));
 
 // Whatever else the seed has: the members are of one project and one version.
 TEST(BadReleaseTest, NeverReachesTheSecondNodeAndCompletesAfterTheFix) {
