@@ -31,7 +31,6 @@ class TestScriptTest(unittest.TestCase):
         self.append("bin/git", '[ "$1" != describe ] || echo new\n')
         for label in ("unit", "simulation", "web", "lab", "lab-all"):
             self.plant(f"{label}.Passes", label, "true")
-        self.plant("CampaignSeeds", "simulation", "true")
 
     def append(self, name, text):
         path = self.root / name
@@ -53,8 +52,8 @@ class TestScriptTest(unittest.TestCase):
         return done.stdout
 
     def test_only_all_runs_the_long_cases(self):
-        self.expect(".ci/run", 0, "5 passed, 0 failed, 0 skipped")
-        self.expect("scripts/test --all --record", 0, "6 passed, 0 failed, 0 skipped")
+        self.expect(".ci/run", 0, "4 passed, 0 failed, 0 skipped")
+        self.expect("scripts/test --all --record", 0, "5 passed, 0 failed, 0 skipped")
         self.assertIn("| lab-all.Passes | passed |", (self.root / "build/release/report.md").read_text())
 
     def test_it_counts_the_long_cases_without_a_pass_since_the_last_release(self):
@@ -62,7 +61,7 @@ class TestScriptTest(unittest.TestCase):
             self.plant(name, "lab-all", "true")
             self.append(self.table, f"{name}\told\t{day}T12:00:00Z\t1\n")
         advice = "3 of 4 long cases have not passed since 0.2.0; run scripts/test --oldest MINUTES"
-        self.assertIn(advice, self.expect(".ci/run", 0, "5 passed, 0 failed, 0 skipped"))
+        self.assertIn(advice, self.expect(".ci/run", 0, "4 passed, 0 failed, 0 skipped"))
         self.assertIn("\n0 of 4 long cases have not passed since 0.2.0\n", self.expect("scripts/test --all", 0, "0 failed, 0 skipped"))
 
     def passes(self):
@@ -106,37 +105,37 @@ class TestScriptTest(unittest.TestCase):
         self.plant("ByOutput", "unit", "echo SKIPPED")
         self.plant("ByStatus", "lab", "exit 77")
         self.plant("web_suite", "web", "seq 2000; echo 'OK (skipped=1)'")
-        self.assertIn("ByOutput was skipped", self.expect(".ci/run", 1, "5 passed, 3 failed, 0 skipped"))
-        self.expect("scripts/test", 0, "5 passed, 0 failed, 3 skipped")
+        self.assertIn("ByOutput was skipped", self.expect(".ci/run", 1, "4 passed, 3 failed, 0 skipped"))
+        self.expect("scripts/test", 0, "4 passed, 0 failed, 3 skipped")
 
     def test_a_listed_skip_needs_a_reason(self):
         self.plant("Planted.Skip", "unit", "exit 77")
         self.append("tests/allowed_skips.txt", "Planted.*\n")
-        self.expect(".ci/run", 1, "5 passed, 1 failed, 0 skipped")
+        self.expect(".ci/run", 1, "4 passed, 1 failed, 0 skipped")
         self.append("tests/allowed_skips.txt", "Planted.*  needs a tape drive\n")
-        self.expect(".ci/run", 0, "5 passed, 0 failed, 1 skipped")
+        self.expect(".ci/run", 0, "4 passed, 0 failed, 1 skipped")
 
     def test_a_pass_on_retry_is_counted_separately(self):
         self.plant("Flaky/a-b (1)", "lab", FAILS_ONCE)
-        self.expect(".ci/run", 0, "1 more passed only on retry: Flaky/a-b (1)\n5 passed, 0 failed, 0 skipped")
+        self.expect(".ci/run", 0, "1 more passed only on retry: Flaky/a-b (1)\n4 passed, 0 failed, 0 skipped")
 
     def test_a_lint_failure_fails_ci_without_a_retry(self):
         self.plant("lint_new_files", "lint", FAILS_ONCE)
-        self.expect(".ci/run", 1, "5 passed, 1 failed, 0 skipped")
+        self.expect(".ci/run", 1, "4 passed, 1 failed, 0 skipped")
 
     def test_again_continues_the_report(self):
         self.plant("Broken", "lab", "test -e fixed")
-        self.expect("scripts/test", 1, "5 passed, 1 failed, 0 skipped")
+        self.expect("scripts/test", 1, "4 passed, 1 failed, 0 skipped")
         self.expect("scripts/test --cases Typo", 2, "matches 'Typo'")
         self.append("build/release/fixed", "")
-        self.expect("scripts/test --again", 0, "retry: Broken\n5 passed, 0 failed, 0 skipped")
+        self.expect("scripts/test --again", 0, "retry: Broken\n4 passed, 0 failed, 0 skipped")
 
     def test_a_run_without_a_report_fails(self):
         self.append("build/release/CTestTestfile.cmake", "message(FATAL_ERROR broken)\n")
         self.expect(".ci/run", 1, "0 passed, 1 failed, 0 skipped")
 
     def test_quick_does_not_use_the_lab(self):
-        self.expect("scripts/test --quick", 0, "4 passed, 0 failed, 0 skipped")
+        self.expect("scripts/test --quick", 0, "3 passed, 0 failed, 0 skipped")
         self.assertNotRegex((self.root / "calls").read_text(), "lab|setup all")
 
     def test_images_and_linters_run_during_the_builds_and_end_before_their_tests(self):
@@ -147,12 +146,12 @@ class TestScriptTest(unittest.TestCase):
         self.append("tests/lab/lab", f'[ "$1" != images ] || {{ touch imaging; {wait_for("programs")}; }}\n')
         self.plant("AfterImages", "lab", "grep -q 'lab down' ../../calls")
         self.plant("AfterLinters", "unit", "test -e ../../linted")
-        self.expect(".ci/run", 0, "7 passed, 0 failed, 0 skipped")
+        self.expect(".ci/run", 0, "6 passed, 0 failed, 0 skipped")
 
     def test_the_test_programs_compile_beside_the_lab(self):
         self.append("scripts/build", f'[ "$2" != all ] || {{ touch building; {wait_for("in-lab")}; }}\n')
         self.plant("Case", "lab", f"{wait_for('../../building')} && touch ../../in-lab")
-        self.expect(".ci/run", 0, "6 passed, 0 failed, 0 skipped")
+        self.expect(".ci/run", 0, "5 passed, 0 failed, 0 skipped")
 
     def test_cases_build_only_the_programs_of_the_lab(self):
         self.expect("scripts/test --cases lab.Passes", 0, "1 passed, 0 failed, 0 skipped")
@@ -172,22 +171,22 @@ class TestScriptTest(unittest.TestCase):
     def test_a_failure_beside_the_build_leaves_the_verdict_to_the_tests(self):
         self.append("scripts/lint", "exit 1\n")
         self.append("tests/lab/lab", '[ "$1" = check ]\n')
-        self.expect(".ci/run", 0, "5 passed, 0 failed, 0 skipped")
+        self.expect(".ci/run", 0, "4 passed, 0 failed, 0 skipped")
 
     def test_simulations_run_beside_the_browser_cases_and_count(self):
         self.plant("Seeds", "simulation", f"touch simulating; {wait_for('in-lab')}; exit 1")
         self.plant("web_case", "web", f"touch in-lab; {wait_for('simulating')}")
-        self.assertIn("Seeds failed", self.expect(".ci/run", 1, "6 passed, 1 failed, 0 skipped"))
+        self.assertIn("Seeds failed", self.expect(".ci/run", 1, "5 passed, 1 failed, 0 skipped"))
 
     def test_simulations_that_begin_beside_the_lab_run_once_and_to_their_end(self):
         self.plant("Seeds", "simulation", f"mkdir simulating && {wait_for('browsing')}")
         self.plant("Case", "lab", wait_for("simulating"))
         self.plant("web_case", "web", "touch browsing")
-        self.expect(".ci/run", 0, "8 passed, 0 failed, 0 skipped")
+        self.expect(".ci/run", 0, "7 passed, 0 failed, 0 skipped")
 
     def test_no_images_are_built_where_no_engine_can_run(self):
         self.append("tests/lab/lab", "exit 77\n")
-        self.expect("scripts/test", 0, "5 passed, 0 failed, 0 skipped")
+        self.expect("scripts/test", 0, "4 passed, 0 failed, 0 skipped")
         self.assertNotIn("images", (self.root / "calls").read_text())
 
     def test_a_failed_build_stops_what_runs_beside_it(self):
@@ -200,7 +199,7 @@ class TestScriptTest(unittest.TestCase):
         for number in range(25):
             self.plant(f"Fast{number}", "unit", "true")
         self.plant("Slow", "unit", "sleep 1")
-        listed = re.findall(r"^ +\d+ s  (.+)$", self.expect(".ci/run", 0, "31 passed, 0 failed, 0 skipped"), re.MULTILINE)
+        listed = re.findall(r"^ +\d+ s  (.+)$", self.expect(".ci/run", 0, "30 passed, 0 failed, 0 skipped"), re.MULTILINE)
         self.assertEqual(len(listed), 20)
         self.assertIn("Slow", listed)
 
