@@ -6,12 +6,14 @@ import json
 import random
 import subprocess
 import sys
+import tempfile
 import time
 import unittest
 from datetime import UTC, datetime
 from pathlib import Path
 
 from drover_lab import check, companion, distribution, faults, hosts, images, processes, registry, settings
+from drover_lab.engine import DOCKER
 from drover_lab.rest import Access, Cluster
 from drover_lab.shell import exclusive, run, wait_until, write_file
 from single_host_test import HOST, NEW, OLD, PAUSED, UPGRADE, SingleHostCase
@@ -27,6 +29,11 @@ APPLICATION = f"""  app:
     image: {images.reference(OLD)}
     init: true
     entrypoint: [/bin/bash, -c, 'until {CONNECT}; do sleep 1; done; while {CONNECT}; do sleep .2; done; exit 1']
+"""
+ANOTHER_USER = f"""FROM {images.reference(NEW)}
+USER root
+RUN mkdir -p {HOME}/logs && chown -R 1001:1001 {HOME}/config {HOME}/logs
+ENTRYPOINT ["/bin/bash", "-c", "chown -R 1001:1001 {HOME}/data; exec chroot --userspec=1001:1001 --skip-chdir / {HOME}/entry.sh"]
 """
 
 
@@ -206,6 +213,11 @@ class LongReturnTest(SafeguardCase):
         self.expect_refusal("without opening the node's data directory", *UPGRADE, "--image", images.reference("elsewhere"))
 
     def test_another_user_and_a_state_directory_on_another_file_system(self):
+        image = images.reference("another-user")
+        with exclusive(), images.builder() as environment, tempfile.TemporaryDirectory() as work:
+            write_file(Path(work) / "Dockerfile", ANOTHER_USER)
+            run([DOCKER, "build", "--network", "none", "-t", image, work], env=environment)
+            run([DOCKER, "push", "-q", image], env=environment)
         self.state.mkdir()
         mount = ["mount", "-t", "tmpfs", "state", self.state]
         run(mount)
@@ -213,15 +225,16 @@ class LongReturnTest(SafeguardCase):
         self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node"))
         self.seed()
         self.write_large_index()
-        output = self.expect(self.drover(*UPGRADE, "-v"), 0, "linked")
+        output = self.expect(self.drover(*UPGRADE, "--image", image, "-v"), 0, "linked")
         data = self.directory / "opensearch-data"
         self.assertTrue(list(data.glob(".drover-kept/.backup-*")))
+        self.assertEqual((data / "nodes").stat().st_uid, 1001)
+        self.call("PUT", "/large/_doc/later?refresh", {})
         self.call("POST", "/large/_forcemerge?max_num_segments=1")
         self.shell(*self.compose, "stop")
-        run(["chown", "-R", "1001:1001", data])
         self.expect(self.type_hint(output, r"(rollout )?rollback \S+", "--yes"), 0, "Rolled back")
         self.assert_cluster(OLD)
-        self.assertEqual(self.call("GET", "/large/_count")["count"], 3)
+        self.assertEqual(self.call("GET", "/large/_count")["count"], 4)
 
     def test_a_killed_agent_leaves_no_trial_and_a_broken_stack_is_no_clean_success(self):
         once = APPLICATION.replace("until :", "mkdir /tmp/ran || exit 4; until :")
