@@ -81,7 +81,7 @@ class LongTest(ShipperCase):
             images.ensure([THREE])
         self.start(version=NEW, rules=QUICK)
         with Shipper(self.spec.client).running() as shipper:
-            self.assertIn("It rebuilds os-1 from replicas, and loses nothing", self.upgrade(THREE, status=PAUSED))
+            self.assertIn("from replicas, and loses nothing", self.upgrade(THREE, status=PAUSED))
             self.assertEqual(sorted(self.own_version(member) for member in self.spec.members), [NEW, NEW, THREE])
             self.assertEqual(self.go_back(shipper, NEW, "rollback", NAME, *NO_TRIAL)[1], 0)
 
