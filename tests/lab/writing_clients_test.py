@@ -81,7 +81,7 @@ class LongTest(ShipperCase):
             images.ensure([THREE])
         self.start(version=NEW, rules=QUICK)
         with Shipper(self.spec.client).running() as shipper:
-            self.assertIn("from replicas, and loses nothing", self.upgrade(THREE, status=PAUSED))
+            self.assertRegex(self.upgrade(THREE, status=PAUSED), "(?s)it needs the volume backups.*from replicas, and loses nothing")
             self.assertEqual(sorted(self.own_version(member) for member in self.spec.members), [NEW, NEW, THREE])
             self.assertEqual(self.go_back(shipper, NEW, "rollback", NAME, *NO_TRIAL)[1], 0)
 

@@ -81,9 +81,10 @@ std::string DescribeNoReturn(const StopGate& gate) {
   const std::vector<int>& stopping = gate.batch;
   const std::string old = std::to_string(ParseVersion(e.plan().from_version)->major) + ".x";
   const std::string backup =
-      e.plan().mixed_versions     ? "a backup from before the first node was upgraded"
-      : e.plan().snapshot.empty() ? "your own backup " + OwnBackupOf(e.plan())
-                                  : "the snapshot " + e.r().SnapshotName();
+      e.plan().mixed_versions ? "a backup from before the first node was upgraded"
+      : e.r().backups.ForRollback(e.r().members).linked ? "the volume backups"
+      : e.plan().snapshot.empty()                       ? "your own backup " + OwnBackupOf(e.plan())
+                                                        : "the snapshot " + e.r().SnapshotName();
   if (e.plan().pauses_while_free) {
     const std::string obstacle = PresentRebuildObstacle(e, gate.world.cluster);
     return "the point of no return: " +
