@@ -13,6 +13,7 @@
 #include "agent/volumes/backup_cost.h"
 #include "agent/volumes/cold_copy.h"
 #include "agent/volumes/descriptor.h"
+#include "agent/volumes/manifest.h"
 #include "common/base/files.h"
 #include "common/base/words.h"
 
@@ -124,6 +125,10 @@ StatusOr<std::string> NodeCopy::Start(const std::string& name, const v1::StartRe
   }
   for (const Part& part : parts_) {
     isolation.mounts.push_back({"bind", "", part.copy + "/nodes", part.path + "/nodes"});
+    // The volume now belongs to the older version's user, who may be another.
+    struct stat nodes {};
+    if (!order_.retained().empty() && ::stat((part.copy + "/nodes").c_str(), &nodes) == 0)
+      empty.owner = ManifestEntryOf(nodes, /*shared=*/false);
   }
   isolation.environment = {start.environment().begin(), start.environment().end()};
   if (const std::string& home = start.copy().bootstrap_home(); !home.empty() && !parts_.empty()) {
